@@ -14,7 +14,7 @@ import ninebark.metadata.partition.PartitionBalancer;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.partition.PartitionSplit;
 import ninebark.metadata.partition.SplitObstacles;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.routing.PartitionedIndex;
 import ninebark.metadata.raft.transport.MovedReplicas;
 import ninebark.storagenode.failure.ConfigException;
@@ -58,8 +58,8 @@ final class IndexCommand extends CommandGroup {
       description = "List the replicas, the leader, and the position of each in the log.")
   void list(@CommandLine.Mixin ClusterOption cluster) throws IOException, ConfigException {
     try (var identity = cluster.identity();
-        var members = identity.replicas().members()) {
-      print(members);
+        var voters = identity.replicas().voters()) {
+      print(voters);
     }
   }
 
@@ -106,7 +106,7 @@ final class IndexCommand extends CommandGroup {
       var from = at == null ? middle(index) : position(index, at);
       var created =
           PartitionSplit.at(
-              from, index, new PartitionBalancer(index, replicas.group().id(), replicas::members));
+              from, index, new PartitionBalancer(index, replicas.group().id(), replicas::voters));
       report(
           "partition %d has the keys from %s on"
               .formatted(created.number(), PartitionList.name(index, created.from())));
@@ -155,17 +155,15 @@ final class IndexCommand extends CommandGroup {
     return new KeyPosition(bucket.id(), new ObjectKey(at.substring(slash + 1)));
   }
 
-  private void print(IndexMembers members) throws IOException {
-    for (var member : members.list()) {
+  private void print(IndexVoters voters) throws IOException {
+    for (var voter : voters.list()) {
       print(
           "%-16s %-22s %s%s%n"
               .formatted(
-                  member.id(),
-                  MovedReplicas.locate(member.address()),
-                  member.isLeader() ? "leads" : "follows",
-                  member.committedIndex() < 0
-                      ? ""
-                      : ", committed up to " + member.committedIndex()));
+                  voter.id(),
+                  MovedReplicas.locate(voter.address()),
+                  voter.isLeader() ? "leads" : "follows",
+                  voter.committedIndex() < 0 ? "" : ", committed up to " + voter.committedIndex()));
     }
   }
 
@@ -182,7 +180,7 @@ final class IndexCommand extends CommandGroup {
           use.keys(),
           Amounts.bytes(use.bytes()),
           use.requestsPerMinute() / 60 + "/s",
-          use.members().leader(),
+          use.voters().leader(),
           row.replicas());
       reasons.append("partition %d %s%n".formatted(row.number(), list.explanation(row)));
     }

@@ -37,7 +37,7 @@ import ninebark.gateway.services.admin.AdminJson;
 import ninebark.lifecycle.backup.RecoveryRequest;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.revert.KeptReplicas;
 import ninebark.metadata.recovery.IndexRecovery;
 import ninebark.metadata.recovery.RecoveryResult;
@@ -170,7 +170,7 @@ final class RecoverCommand extends CommandGroup {
     try (var data = DiskFolders.open(config);
         var memory = new RocksMemory(AvailableMemory.metadataCacheBytes(config))) {
       if (!IndexRecovery.hasData(
-          data.index(), new ReplicaMembership.Standalone(), memory, IndexLimits.DEFAULT)) {
+          data.index(), new ReplicaMode.Standalone(), memory, IndexLimits.DEFAULT)) {
         throw new IOException(data.index() + ": found no index; leave out --from-replica");
       }
       if (!confirms(
@@ -226,7 +226,7 @@ final class RecoverCommand extends CommandGroup {
     try (var data = DiskFolders.open(config);
         var memory = new RocksMemory(AvailableMemory.metadataCacheBytes(config))) {
       if (IndexRecovery.hasData(
-          data.index(), new ReplicaMembership.Standalone(), memory, IndexLimits.DEFAULT)) {
+          data.index(), new ReplicaMode.Standalone(), memory, IndexLimits.DEFAULT)) {
         return true;
       }
       if (!LocalDisks.wereUsed(data.root())) {
@@ -471,14 +471,14 @@ final class RecoverCommand extends CommandGroup {
           !isMember(config)
               ? Optional.<ClusterIdentity>empty()
               : Optional.of(resources.add(ClusterIdentity.read(config.data())));
-      var replicaMembership = replicaMembership(membership);
+      var replicaMode = replicaMode(membership);
       var data =
           resources.add(
               membership.isPresent()
                   ? DataFolder.openForRecovery(config.data(), membership.get().cluster())
                   : DataFolder.open(config.data()));
       var memory = resources.add(new RocksMemory(AvailableMemory.metadataCacheBytes(config)));
-      if (IndexRecovery.hasData(data.index(), replicaMembership, memory, IndexLimits.DEFAULT)) {
+      if (IndexRecovery.hasData(data.index(), replicaMode, memory, IndexLimits.DEFAULT)) {
         throw new IOException(
             "the index in %s exists and is not empty: there is nothing to recover"
                 .formatted(data.index()));
@@ -509,7 +509,7 @@ final class RecoverCommand extends CommandGroup {
       var recovery =
           new IndexRecovery(
               data.indexRecovery(),
-              replicaMembership,
+              replicaMode,
               data.cluster(),
               connect,
               cipher,
@@ -546,17 +546,16 @@ final class RecoverCommand extends CommandGroup {
   }
 
   /** Returns the membership of the recovered replica: the first member of a new group. */
-  private static ReplicaMembership replicaMembership(Optional<ClusterIdentity> identity)
-      throws IOException {
+  private static ReplicaMode replicaMode(Optional<ClusterIdentity> identity) throws IOException {
     if (identity.isEmpty()) {
-      return new ReplicaMembership.Standalone();
+      return new ReplicaMode.Standalone();
     }
     var self = identity.get().self();
     if (!self.has(ProcessRole.INDEX)) {
       throw new IOException(
           "this machine lacks the role index; run the command on one that has it, or first start this gateway with that role too");
     }
-    return identity.get().replicas().singleMember(self.name());
+    return identity.get().replicas().singleVoter(self.name());
   }
 
   /** Returns a store that only reads. */

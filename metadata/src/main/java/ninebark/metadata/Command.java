@@ -393,8 +393,8 @@ public sealed interface Command<R extends Reply> {
    * and its replicas create theirs from the rows that they have.
    *
    * @param group id of the new Raft group; with the same id, the command is idempotent
-   * @param replicas the members of this partition's group: any majority of them may be the only
-   *     ones that apply this entry. Refused if the partition should have others by now
+   * @param replicas the voters of this partition's group: any majority of them may be the only ones
+   *     that apply this entry. Refused if the partition should have others by now
    * @param number {@link Partition#number} of the new partition, which only the root partition can
    *     assign: see {@link AssignPartitionNumber}. 0 until then
    */
@@ -410,12 +410,12 @@ public sealed interface Command<R extends Reply> {
   }
 
   /**
-   * Says which servers should have a replica of a partition. Its leader then changes the members of
+   * Says which servers should have a replica of a partition. Its leader then changes the voters of
    * its group. Without effect if the partition has other replicas by now, is gone, or would have
    * none.
    *
    * @param partition as it was read
-   * @param replicas may differ from the members of its group by one that joins and one that leaves,
+   * @param replicas may differ from the voters of its group by one that joins and one that leaves,
    *     so that a split always finds a majority with the rows
    */
   record PlacePartition(Partition partition, List<Partition.Replica> replicas)

@@ -182,8 +182,7 @@ public final class Ledger {
   public record DueVersion(QueuedVersion entry, Optional<LifecycleCandidate> version) {}
 
   /**
-   * A pack that has deleted blobs, or is small. A small pack with deleted blobs has two
-   * entries.
+   * A pack that has deleted blobs, or is small. A small pack with deleted blobs has two entries.
    *
    * @param rank {@link #rankOf} its deleted share, so that the emptiest packs come first, or {@link
    *     #SMALL_RANK}

@@ -159,7 +159,7 @@ public final class PartitionPlacement {
    *
    * @param groups of all partitions in their order; the root partition keeps its leader
    */
-  public static Optional<Successor> nextLeader(List<PartitionUse.Members> groups) {
+  public static Optional<Successor> nextLeader(List<PartitionUse.Voters> groups) {
     var counts = new HashMap<String, Integer>();
     groups.forEach(group -> counts.merge(group.leader(), 1, Integer::sum));
     int greatest = 1;

@@ -16,14 +16,14 @@ import java.util.Set;
  *     can
  */
 public record PartitionUse(
-    Members members,
+    Voters voters,
     long keys,
     long bytes,
     long requestsPerMinute,
     Optional<HotKey> hottest,
     boolean isTrimmed,
     Optional<String> mergeObstacle) {
-  public PartitionUse withMembers(Members known) {
+  public PartitionUse withVoters(Voters known) {
     return new PartitionUse(
         known, keys, bytes, requestsPerMinute, hottest, isTrimmed, mergeObstacle);
   }
@@ -33,9 +33,9 @@ public record PartitionUse(
    *
    * @param responsive those that have responded to the leader in the last seconds, and the leader
    * @param lagging those that respond, but lack entries that were committed {@link #MAX_LAG} ago
-   * @param isSettled false while the members change, or differ from {@link Partition#replicas}
+   * @param isSettled false while the voters change, or differ from {@link Partition#replicas}
    */
-  public record Members(
+  public record Voters(
       String leader,
       Set<String> all,
       Set<String> responsive,
@@ -44,15 +44,15 @@ public record PartitionUse(
     /** A healthy follower lags by milliseconds. */
     public static final Duration MAX_LAG = Duration.ofSeconds(30);
 
-    public Members {
+    public Voters {
       all = Set.copyOf(all);
       responsive = Set.copyOf(responsive);
       lagging = Set.copyOf(lagging);
     }
 
     /** Returns the group of a replica without others. */
-    public static Members alone(String leader) {
-      return new Members(leader, Set.of(leader), Set.of(leader), Set.of(), true);
+    public static Voters alone(String leader) {
+      return new Voters(leader, Set.of(leader), Set.of(leader), Set.of(), true);
     }
 
     /** Returns true if a replica belongs to the group, responds, and does not lag. */

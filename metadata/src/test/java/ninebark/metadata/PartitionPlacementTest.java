@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import ninebark.metadata.Partition.Replica;
 import ninebark.metadata.PartitionPlacement.Server;
-import ninebark.metadata.PartitionUse.Members;
+import ninebark.metadata.PartitionUse.Voters;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -156,16 +156,16 @@ class PartitionPlacementTest {
   void leaders_move_until_their_numbers_differ_by_one() {
     var all = ids(servers(3));
     var groups =
-        new ArrayList<>(Collections.nCopies(7, new Members("r0", all, all, Set.of(), true)));
+        new ArrayList<>(Collections.nCopies(7, new Voters("r0", all, all, Set.of(), true)));
     for (int change = 0; change < 4; change++) {
       var successor = PartitionPlacement.nextLeader(groups).orElseThrow();
       assertThat(successor.position()).isPositive();
-      groups.set(successor.position(), new Members(successor.replica(), all, all, Set.of(), true));
+      groups.set(successor.position(), new Voters(successor.replica(), all, all, Set.of(), true));
     }
     assertThat(PartitionPlacement.nextLeader(groups)).isEmpty();
     assertThat(
             groups.stream()
-                .collect(Collectors.groupingBy(Members::leader, Collectors.counting()))
+                .collect(Collectors.groupingBy(Voters::leader, Collectors.counting()))
                 .values())
         .containsOnly(2L, 3L);
   }

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A reference from an object to a part of its data: one stripe, or a blob of a pack on the disks
- * or at a provider. Code that treats these differently switches over {@link #location}, so that the
+ * A reference from an object to a part of its data: one stripe, or a blob of a pack on the disks or
+ * at a provider. Code that treats these differently switches over {@link #location}, so that the
  * compiler finds a case that was forgotten. The components {@code inPack} and {@code remote} exist
  * only because they are the stored format.
  *

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes packs. A pack is one large stripe that holds the stored bytes of many extents, its
- * blobs, and a table of their owners. So a blob usually lies on one disk, and repair handles
- * few large shards. Packing needs no key.
+ * Writes packs. A pack is one large stripe that holds the stored bytes of many extents, its blobs,
+ * and a table of their owners. So a blob usually lies on one disk, and repair handles few large
+ * shards. Packing needs no key.
  *
  * <p>Threads: safe for any number; writers wait for the memory of a pack.
  */
@@ -15,9 +15,7 @@ public interface Packs {
   /** The packs that keep one process busy: some are read while others are written or verified. */
   int PACKS_PER_WRITER = 4;
 
-  /**
-   * The most blobs of a pack, and the most groups that they may come from; see {@link #write}.
-   */
+  /** The most blobs of a pack, and the most groups that they may come from; see {@link #write}. */
   int MAX_BLOBS = 2_000;
 
   int MAX_SOURCE_GROUPS = 128;

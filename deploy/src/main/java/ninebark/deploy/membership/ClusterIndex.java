@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.UUID;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.client.IndexMembers;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.client.IndexVoters;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.routing.PartitionedIndex;
 import ninebark.metadata.raft.transport.IndexTransport;
@@ -21,10 +21,10 @@ import ninebark.metadata.raft.transport.IndexTransport;
  */
 public record ClusterIndex(IndexGroup group, IndexTransport transport) {
 
-  /** Returns a membership for the only replica of a new group, which others can join. */
-  public ReplicaMembership singleMember(String name) {
+  /** Returns a mode for the only replica of a new group, which others can join. */
+  public ReplicaMode singleVoter(String name) {
     var self = new IndexGroup(group.id(), List.of(group.peer(name)));
-    return new ReplicaMembership.InitialMember(self, name, transport);
+    return new ReplicaMode.InitialVoter(self, name, transport);
   }
 
   /**
@@ -47,12 +47,12 @@ public record ClusterIndex(IndexGroup group, IndexTransport transport) {
   }
 
   /** Connects to the replicas of the root partition. */
-  public IndexMembers members() throws IOException {
-    return members(group.id());
+  public IndexVoters voters() throws IOException {
+    return voters(group.id());
   }
 
   /** Connects to the replicas of a partition. */
-  public IndexMembers members(UUID partition) throws IOException {
-    return IndexMembers.connect(group.of(partition), transport);
+  public IndexVoters voters(UUID partition) throws IOException {
+    return IndexVoters.connect(group.of(partition), transport);
   }
 }

@@ -12,7 +12,7 @@ import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Query;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.recovery.IndexRecovery;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Folders;
@@ -58,7 +58,7 @@ public final class LastMember {
     change.install();
     try (var memory = new RocksMemory(AvailableMemory.metadataCacheBytes(config))) {
       if (IndexFolder.exists(folder.index()) && !change.isStandalone()) {
-        change.run(new ReplicaMembership.Standalone(), memory);
+        change.run(new ReplicaMode.Standalone(), memory);
       }
       try (var index = change.openStandalone(memory)) {
         var map =

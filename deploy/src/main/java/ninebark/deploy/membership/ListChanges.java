@@ -172,7 +172,7 @@ public record ListChanges(
   /** The replica leaves first: its vote may be needed for that, and is refused afterwards. */
   private Optional<String> removeMember(Machine machine) throws IOException {
     for (var row : PartitionList.read(changes.index(), SplitLimits.DEFAULT).partitions()) {
-      var group = row.use().members();
+      var group = row.use().voters();
       long others = group.responsive().stream().filter(id -> !id.equals(machine.name())).count();
       if (row.number() != 0 && others <= group.all().size() / 2) {
         return Optional.of(
@@ -180,8 +180,8 @@ public record ListChanges(
                 .formatted(row.number(), machine.name()));
       }
     }
-    try (var replicas = member.identity().replicas().members()) {
-      var voters = IndexVoter.voters(replicas);
+    try (var replicas = member.identity().replicas().voters()) {
+      var voters = VoterUpkeep.voters(replicas);
       if (voters.equals(Set.of(machine.name())) && member.self().has(ProcessRole.INDEX)) {
         // In a single AZ, the successor of the only voter does not vote yet.
         replicas.replace(machine.name(), member.self().replica());

@@ -16,7 +16,7 @@ import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.replica.RaftIndex;
 import ninebark.metadata.raft.replica.RecoveredReplica;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.SurvivingReplica;
 import ninebark.metadata.raft.revert.KeptReplicas;
 import ninebark.metadata.raft.transport.IndexTransport;
@@ -55,8 +55,8 @@ record ReplicaChange(DataFolder folder, Machine self) {
     return disks().stream().filter(disk -> ids.contains(disk.disk())).toList();
   }
 
-  ReplicaMembership founder() {
-    return new ReplicaMembership.InitialMember(
+  ReplicaMode founder() {
+    return new ReplicaMode.InitialVoter(
         new IndexGroup(folder.cluster(), List.of(self.replica())),
         self.name(),
         new IndexTransport.PlaintextOnLoopback());
@@ -72,7 +72,7 @@ record ReplicaChange(DataFolder folder, Machine self) {
       throws IOException {
     return RaftIndex.open(
         home,
-        new ReplicaMembership.Standalone(mirrors),
+        new ReplicaMode.Standalone(mirrors),
         IndexLimits.DEFAULT,
         memory,
         InstantSource.fixed(Instant.EPOCH),
@@ -96,7 +96,7 @@ record ReplicaChange(DataFolder folder, Machine self) {
     var held = folder.root().resolve(DataFolder.INDEX + ".held");
     Folders.delete(held);
     RecoveredReplica.create(
-        held, new ReplicaMembership.Standalone(), folder.indexCopy(), memory, Instant.now());
+        held, new ReplicaMode.Standalone(), folder.indexCopy(), memory, Instant.now());
     try (var index = open(held, Optional.empty(), memory)) {
       RecoveredHold.place(index, complete, Instant.now());
       IndexRecovery.endOpenRenames(index);
@@ -121,12 +121,12 @@ record ReplicaChange(DataFolder folder, Machine self) {
         : Optional.empty();
   }
 
-  void createDraft(ReplicaMembership next, RocksMemory memory) throws IOException {
+  void createDraft(ReplicaMode next, RocksMemory memory) throws IOException {
     var part = draft().resolveSibling(draft().getFileName() + ".part");
     Folders.delete(part);
     RecoveredReplica.create(part, next, folder.indexCopy(), memory, Instant.now());
     IndexMirrors.passOn(folder.index(), part);
-    if (!(next instanceof ReplicaMembership.Standalone)) {
+    if (!(next instanceof ReplicaMode.Standalone)) {
       FirstMember.mark(part);
     }
     Files.move(part, draft(), StandardCopyOption.ATOMIC_MOVE);
@@ -144,7 +144,7 @@ record ReplicaChange(DataFolder folder, Machine self) {
   }
 
   /** Takes all steps. */
-  void run(ReplicaMembership next, RocksMemory memory) throws IOException {
+  void run(ReplicaMode next, RocksMemory memory) throws IOException {
     var _ = copyRows(memory);
     createDraft(next, memory);
     install();

@@ -17,7 +17,7 @@ import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.mirror.IndexMirrors;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.failure.ConfigException;
@@ -153,7 +153,7 @@ public final class Survivor implements AutoCloseable {
                 own.disks().size(),
                 Amounts.count(change.disks().size() - ownDisks().size(), "disk"),
                 doubts);
-    if (!continueAs(new ReplicaMembership.Standalone(), result, consent)) {
+    if (!continueAs(new ReplicaMode.Standalone(), result, consent)) {
       return false;
     }
     new MembershipFile(folder, config, own).update(now -> now.with(Membership.Stage.LEAVING));
@@ -204,7 +204,7 @@ public final class Survivor implements AutoCloseable {
         .map(found -> new Source("a mirror of this machine", found.newest()));
   }
 
-  private boolean continueAs(ReplicaMembership next, String result, Predicate<String> consent)
+  private boolean continueAs(ReplicaMode next, String result, Predicate<String> consent)
       throws IOException {
     change.install();
     var source = copyRows();
@@ -214,7 +214,7 @@ public final class Survivor implements AutoCloseable {
       Folders.delete(folder.indexCopy());
       return false;
     }
-    if (next instanceof ReplicaMembership.Standalone) {
+    if (next instanceof ReplicaMode.Standalone) {
       Folders.write(folder.pendingHold(), "");
     } else {
       change.holdRows(source.newest, memory);

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import ninebark.deploy.membership.Admission;
-import ninebark.deploy.membership.IndexVoter;
+import ninebark.deploy.membership.VoterUpkeep;
 import ninebark.deploy.setup.config.AvailableMemory;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.config.NinebarkConfig;
@@ -81,7 +81,7 @@ public final class BackendProcess implements ServerProcess {
             Optional.empty(),
             UnaryOperator.identity());
     resources.add(() -> admin.close(Duration.ZERO));
-    voter.ifPresent(IndexVoter::start);
+    voter.ifPresent(VoterUpkeep::start);
   }
 
   /** A replica that founds a cluster also creates the keys of the root account for the gateways. */

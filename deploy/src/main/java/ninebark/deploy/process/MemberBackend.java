@@ -9,12 +9,12 @@ import java.util.function.Consumer;
 import ninebark.deploy.membership.ClusterIdentity;
 import ninebark.deploy.membership.ClusterIndex;
 import ninebark.deploy.membership.FirstMember;
-import ninebark.deploy.membership.IndexVoter;
 import ninebark.deploy.membership.LinkSurvey;
 import ninebark.deploy.membership.MapChanges;
 import ninebark.deploy.membership.Member;
 import ninebark.deploy.membership.MemberClasses;
 import ninebark.deploy.membership.MemberMap;
+import ninebark.deploy.membership.VoterUpkeep;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.JoiningDisks;
 import ninebark.deploy.setup.traces.TraceExport;
@@ -27,7 +27,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.revert.DrivePositions;
 import ninebark.metadata.time.IndexPeers;
@@ -75,7 +75,7 @@ final class MemberBackend implements Backend {
   final ClusterIndex replicas;
 
   /** The connection to the Raft group of the root partition. */
-  final IndexMembers indexMembers;
+  final IndexVoters indexVoters;
 
   /** The disks in the cluster map, for which even a removed machine counts as a storage node. */
   private List<DiskLocation> disksInMap = List.of();
@@ -110,9 +110,9 @@ final class MemberBackend implements Backend {
             : Optional.empty();
     replicas = member.identity().replicas();
     index = resources.add(replicas.index(replica, inputs.clock(), inputs.meters()));
-    indexMembers = resources.add(replicas.members());
+    indexVoters = resources.add(replicas.voters());
     var peers =
-        new IndexPeers(inputs.name(), indexMembers, () -> member.machines().replicas(), replica);
+        new IndexPeers(inputs.name(), indexVoters, () -> member.machines().replicas(), replica);
     time =
         resources.add(
             new Timekeeper(
@@ -189,7 +189,7 @@ final class MemberBackend implements Backend {
     var opened =
         SelfRepairingIndex.open(
             folder.index(),
-            IndexVoter.awaitMembership(member, folder, inputs.config(), memory),
+            VoterUpkeep.awaitMode(member, folder, inputs.config(), memory),
             IndexLimits.DEFAULT,
             memory,
             inputs.clock(),
@@ -199,7 +199,8 @@ final class MemberBackend implements Backend {
             mirrors);
     member
         .file()
-        .onList(IndexVoter.onMove(peer -> Thread.startVirtualThread(() -> opened.reconnect(peer))));
+        .onList(
+            VoterUpkeep.onMove(peer -> Thread.startVirtualThread(() -> opened.reconnect(peer))));
     return inputs.resources().add(opened, folder.index());
   }
 
@@ -225,8 +226,8 @@ final class MemberBackend implements Backend {
    * Returns the worker that makes the replica vote. It starts last, when no start can fail any
    * more.
    */
-  Optional<IndexVoter> voter() {
-    return replica.map(_ -> inputs.resources().add(new IndexVoter(member)));
+  Optional<VoterUpkeep> voter() {
+    return replica.map(_ -> inputs.resources().add(new VoterUpkeep(member)));
   }
 
   /** Lets other machines lead the index, because this machine stops. */

@@ -17,7 +17,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.SplitLimits;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.revert.DrivePositions;
 import ninebark.metadata.time.Timekeeper;
@@ -59,7 +59,7 @@ final class ServerBackend implements Backend {
         resources.add(
             SelfRepairingIndex.open(
                 folder.index(),
-                new ReplicaMembership.Standalone(Optional.of(mirrors)),
+                new ReplicaMode.Standalone(Optional.of(mirrors)),
                 IndexLimits.DEFAULT,
                 memory,
                 inputs.clock(),

@@ -53,7 +53,6 @@ import ninebark.deploy.admin.upgrade.UpgradeEndpoints;
 import ninebark.deploy.membership.Admission;
 import ninebark.deploy.membership.DiskConsent;
 import ninebark.deploy.membership.EarlierCodes;
-import ninebark.deploy.membership.IndexVoter;
 import ninebark.deploy.membership.JoinReview;
 import ninebark.deploy.membership.ListChanges;
 import ninebark.deploy.membership.MachineEndpoints;
@@ -61,6 +60,7 @@ import ninebark.deploy.membership.Machines;
 import ninebark.deploy.membership.MapChanges;
 import ninebark.deploy.membership.MapUpkeep;
 import ninebark.deploy.membership.Member;
+import ninebark.deploy.membership.VoterUpkeep;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.KeyServiceMonitor;
 import ninebark.deploy.setup.credentials.MetricsToken;
@@ -88,7 +88,7 @@ import ninebark.metadata.partition.PartitionBalancer;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.partition.PartitionMonitor;
 import ninebark.metadata.quota.QuotaMonitor;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.ConfigException;
@@ -120,7 +120,7 @@ final class StoreAdmin {
   private final Optional<EarlierCodes> earlierCodes;
 
   private final Optional<ListChanges> members;
-  private final Optional<IndexVoter> voter;
+  private final Optional<VoterUpkeep> voter;
   final DurabilityMonitor durability;
   final StatusCollector status;
   final HttpServer listener;
@@ -159,10 +159,7 @@ final class StoreAdmin {
                             data.index,
                             config.cluster().partitionLimits(),
                             new PartitionBalancer(
-                                data.index,
-                                all.group().id(),
-                                all::members,
-                                data.time::isClockRight),
+                                data.index, all.group().id(), all::voters, data.time::isClockRight),
                             workers.isBackgroundLeader,
                             meters)));
     status = resources.add(statusCollector());
@@ -197,7 +194,7 @@ final class StoreAdmin {
     failedCommands.start();
     upkeep.ifPresent(MapUpkeep::start);
     earlierCodes.ifPresent(EarlierCodes::start);
-    voter.ifPresent(IndexVoter::start);
+    voter.ifPresent(VoterUpkeep::start);
     var running =
         new Admission.Gateway(
             () -> MachineEndpoints.obstacle(data.index, data.map.get()),
@@ -387,11 +384,11 @@ final class StoreAdmin {
   }
 
   /** Asks for the state of the replicas, and notes how many hold no current copy of the index. */
-  private List<IndexMembers.Member> replicas(MemberBackend cluster) throws IOException {
-    var all = cluster.indexMembers.list(StatusCollector.INTERVAL);
+  private List<IndexVoters.Voter> replicas(MemberBackend cluster) throws IOException {
+    var all = cluster.indexVoters.list(StatusCollector.INTERVAL);
     long onlineCount =
         all.stream()
-            .filter(one -> one.sinceLastResponse().compareTo(IndexMembers.MAX_SILENCE) < 0)
+            .filter(one -> one.sinceLastResponse().compareTo(IndexVoters.MAX_SILENCE) < 0)
             .count();
     absentVoterCount = (int) Math.max(0, machines().voterCount() - onlineCount);
     return all;

@@ -23,9 +23,9 @@ import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.Owner;
 import ninebark.deploy.fixture.TestMachines;
 import ninebark.deploy.fixture.TestStore;
-import ninebark.deploy.membership.IndexVoter;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.membership.Membership;
+import ninebark.deploy.membership.VoterUpkeep;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.Hardware;
 import ninebark.storagenode.fixture.Waiting;
@@ -183,7 +183,7 @@ class ShrinkingClusterTest {
     var log = new ListAppender<ILoggingEvent>();
     log.list = new CopyOnWriteArrayList<>();
     log.start();
-    ((Logger) LoggerFactory.getLogger(IndexVoter.class)).addAppender(log);
+    ((Logger) LoggerFactory.getLogger(VoterUpkeep.class)).addAppender(log);
     try (var thread = Executors.newSingleThreadExecutor()) {
       var start =
           thread.submit(

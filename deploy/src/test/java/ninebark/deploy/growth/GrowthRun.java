@@ -38,7 +38,7 @@ import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.metadata.Command;
 import ninebark.metadata.fixture.ComputedRows;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.recovery.IndexRecovery;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;
@@ -455,7 +455,7 @@ public final class GrowthRun implements Callable<Findings> {
       var recovery =
           new IndexRecovery(
               folder.resolve("recovery"),
-              new ReplicaMembership.Standalone(),
+              new ReplicaMode.Standalone(),
               map.cluster(),
               access,
               store.cipher(),

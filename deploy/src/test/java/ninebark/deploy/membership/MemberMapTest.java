@@ -199,7 +199,7 @@ class MemberMapTest {
   @Test
   void a_replica_reconnects_to_a_peer_that_is_converted_or_moves_after_its_own_start() {
     var reconnected = new ArrayList<String>();
-    var listener = IndexVoter.onMove(reconnected::add);
+    var listener = VoterUpkeep.onMove(reconnected::add);
     var converted =
         new Machine(
             "b",

@@ -52,8 +52,7 @@ public record CatalogEntry(CatalogKey key, Item item) {
 
     record Part(VersionId version, PartInfo info, List<Blob> blobs) implements Item {}
 
-    record Annotation(VersionId version, AnnotationInfo info, List<Blob> blobs)
-        implements Item {}
+    record Annotation(VersionId version, AnnotationInfo info, List<Blob> blobs) implements Item {}
 
     record Marker(VersionId version, Instant lastModified) implements Item {}
 

@@ -204,8 +204,7 @@ final class ChangedKeys {
     while (archived.peek().filter(entry -> entry.key().equals(key)).isPresent()) {
       var item = archived.next().orElseThrow().item();
       difference -= digest(item);
-      isRetired |=
-          item.blobs().stream().anyMatch(blob -> retired.contains(blob.range().pack()));
+      isRetired |= item.blobs().stream().anyMatch(blob -> retired.contains(blob.range().pack()));
     }
     boolean differs = difference != 0 || isRetired;
     scanBytes += differs ? bytes : 0;
@@ -225,8 +224,7 @@ final class ChangedKeys {
   }
 
   /**
-   * Returns the digest of an item without its blobs. Parts never change, so they are only
-   * counted.
+   * Returns the digest of an item without its blobs. Parts never change, so they are only counted.
    */
   private static long digest(Item item) {
     return switch (item) {

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
 import ninebark.erasure.checksum.Sha256;
-import ninebark.lifecycle.archive.CatalogEntry.Item;
 import ninebark.lifecycle.archive.CatalogEntry.Blob;
+import ninebark.lifecycle.archive.CatalogEntry.Item;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Content;
 import ninebark.metadata.ObjectInfo;
@@ -264,8 +264,7 @@ final class KeyArchiver {
             .filter(info -> uploads.isLarge(info.length()))
             .map(info -> uploads.piecesOf(key, info));
     run.add(
-        new CatalogEntry(
-            key, new Item.Version(object.info(), blobs(object.content(), pieces, 0))));
+        new CatalogEntry(key, new Item.Version(object.info(), blobs(object.content(), pieces, 0))));
     if (object.content() instanceof Content.Parts parts) {
       addParts(key, id, parts, pieces);
     }

@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import ninebark.erasure.checksum.Sha256;
-import ninebark.lifecycle.archive.CatalogEntry.Item;
 import ninebark.lifecycle.archive.CatalogEntry.Blob;
+import ninebark.lifecycle.archive.CatalogEntry.Item;
 import ninebark.metadata.ObjectInfo;
 
 /**

@@ -7,11 +7,11 @@ import ninebark.storagenode.Packs;
 /**
  * Decides which packs one round of compaction rewrites. It is a pure function of the packs' use.
  *
- * <p>Rewriting a pack copies its live blobs to free its deleted ones, so it normally pays only
- * when more than half of the pack is deleted. On nearly full disks, space is worth more than
- * copying. The limit then falls to half of the average deleted share of all packs, so that the
- * emptiest packs go first and the limit sinks from round to round. The same limit applies to disks
- * that are filling up, until their {@linkplain #excessBytes excess} of deleted data is freed.
+ * <p>Rewriting a pack copies its live blobs to free its deleted ones, so it normally pays only when
+ * more than half of the pack is deleted. On nearly full disks, space is worth more than copying.
+ * The limit then falls to half of the average deleted share of all packs, so that the emptiest
+ * packs go first and the limit sinks from round to round. The same limit applies to disks that are
+ * filling up, until their {@linkplain #excessBytes excess} of deleted data is freed.
  *
  * @param blobBytes the stored length of the blobs of all packs
  * @param deletedBytes the part of it that is deleted

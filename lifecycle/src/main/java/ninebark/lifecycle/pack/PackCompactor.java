@@ -43,10 +43,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees the space of deleted blobs by rewriting their packs, and merges small packs. It runs
- * after each re-encoding, each minute while disks are filling up, and all the time while they are
- * nearly full. {@link PackSearch} finds the candidates, {@link CompactionPlan} chooses the packs,
- * and {@link CompactionProgress} shows uploads whether to wait for the space.
+ * Frees the space of deleted blobs by rewriting their packs, and merges small packs. It runs after
+ * each re-encoding, each minute while disks are filling up, and all the time while they are nearly
+ * full. {@link PackSearch} finds the candidates, {@link CompactionPlan} chooses the packs, and
+ * {@link CompactionProgress} shows uploads whether to wait for the space.
  *
  * <p>Threads: one of its own, started by {@link #start}.
  */

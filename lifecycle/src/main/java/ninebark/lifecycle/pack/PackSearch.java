@@ -24,8 +24,8 @@ import ninebark.storagenode.StripeId;
  *
  * <ul>
  *   <li>An index with one partition has the totals and the queue of the {@link Ledger}.
- *   <li>In a split index, each partition's ledger takes the blobs that another partition
- *       references for deleted. So the packs are listed, one {@link Window} in each round.
+ *   <li>In a split index, each partition's ledger takes the blobs that another partition references
+ *       for deleted. So the packs are listed, one {@link Window} in each round.
  *   <li>Without the ledger, all packs are listed in each round.
  * </ul>
  */
@@ -95,8 +95,7 @@ sealed interface PackSearch {
     public Census count(Set<PackUse> emptied) throws IOException {
       var byGroup = new HashMap<GroupId, Sums>();
       for (var total : partition.query(new Query.ReadLedgerTotals()).groups()) {
-        byGroup.merge(
-            total.group(), new Sums(total.blobBytes(), total.deletedBytes()), Sums::plus);
+        byGroup.merge(total.group(), new Sums(total.blobBytes(), total.deletedBytes()), Sums::plus);
       }
       var stillEmptied = new HashSet<PackUse>();
       for (var ids :

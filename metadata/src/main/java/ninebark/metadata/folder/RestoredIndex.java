@@ -18,7 +18,7 @@ public final class RestoredIndex {
 
   /**
    * @param replica id of the replica: {@link IndexFolder#STANDALONE_ID}, or that of the only
-   *     initial member of a group
+   *     initial voter of a group
    * @param path the new folder; it must not contain an index
    * @param rows a folder with RocksDB's files on the same file system, which is moved away
    * @throws IOException if the rows cannot be opened, or the folder contains an index

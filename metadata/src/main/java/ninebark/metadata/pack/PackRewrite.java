@@ -162,8 +162,7 @@ public final class PackRewrite {
         return;
       }
       pack.expectedCount =
-          Math.ceilDiv(
-              pack.missingBytes, Math.max(blob.extent().storedLength(), LEAST_BLOB_BYTES));
+          Math.ceilDiv(pack.missingBytes, Math.max(blob.extent().storedLength(), LEAST_BLOB_BYTES));
       waitingCount += pack.expectedCount;
     }
     pack.blobs.add(blob);

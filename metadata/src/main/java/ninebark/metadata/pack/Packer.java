@@ -31,8 +31,8 @@ import ninebark.storagenode.failure.Failures;
 /**
  * Collects extents and moves them into new packs. It writes and verifies each pack, and then one
  * command replaces the old extents. A crash before that command leaves an orphan, a crash after it
- * garbage. In a cluster the storage nodes write the packs, and this class only chooses their
- * blobs and commits them.
+ * garbage. In a cluster the storage nodes write the packs, and this class only chooses their blobs
+ * and commits them.
  *
  * <p>Threads: one caller. Packs are pipelined: the blobs of the next pack are read while the
  * previous pack is verified and committed; {@link Packs} limits their memory.

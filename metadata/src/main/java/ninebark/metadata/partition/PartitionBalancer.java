@@ -13,16 +13,16 @@ import ninebark.metadata.Partition.Replica;
 import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.PartitionPlacement.Server;
 import ninebark.metadata.PartitionUse;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 
 /**
  * Spreads the replicas and leaders of the partitions over the servers of the index. One replica
  * moves at a time, so the servers copy little at once. Any process may take the next step.
  */
 public final class PartitionBalancer {
-  /** Connects to the members of a partition. */
+  /** Connects to the voters of a partition. */
   public interface Groups {
-    IndexMembers connect(UUID group) throws IOException;
+    IndexVoters connect(UUID group) throws IOException;
   }
 
   private final Index index;
@@ -47,16 +47,16 @@ public final class PartitionBalancer {
     this.groups = groups;
   }
 
-  /** Returns the members of the root partition. */
+  /** Returns the voters of the root partition. */
   List<Server> servers() throws IOException {
-    try (var members = groups.connect(first)) {
-      return members.servers();
+    try (var voters = groups.connect(first)) {
+      return voters.servers();
     }
   }
 
   /** Returns true if no partition is changing its replicas. */
   public static boolean isSettled(List<PartitionList.Row> rows) {
-    return rows.stream().allMatch(row -> row.use().members().isSettled());
+    return rows.stream().allMatch(row -> row.use().voters().isSettled());
   }
 
   /**
@@ -93,16 +93,16 @@ public final class PartitionBalancer {
    */
   private Optional<Command.PlacePartition> cancellation(List<PartitionList.Row> rows)
       throws IOException {
-    var online = rows.getFirst().use().members().responsive();
+    var online = rows.getFirst().use().voters().responsive();
     for (var row : rows.subList(1, rows.size())) {
       var partition = row.partition().orElseThrow();
-      var members = row.use().members().all();
+      var voters = row.use().voters().all();
       if (partition.replicaIds().stream()
-          .anyMatch(id -> !members.contains(id) && !online.contains(id))) {
+          .anyMatch(id -> !voters.contains(id) && !online.contains(id))) {
         var kept =
             servers().stream()
                 .map(Server::replica)
-                .filter(each -> members.contains(each.id()))
+                .filter(each -> voters.contains(each.id()))
                 .toList();
         return Optional.of(new Command.PlacePartition(partition, kept));
       }
@@ -117,12 +117,12 @@ public final class PartitionBalancer {
    */
   Optional<String> step(List<PartitionList.Row> rows) throws IOException {
     var moved = moveReplica(rows);
-    var members = rows.stream().map(row -> row.use().members()).toList();
-    if (moved.isPresent() || !members.stream().allMatch(PartitionUse.Members::isComplete)) {
+    var voters = rows.stream().map(row -> row.use().voters()).toList();
+    if (moved.isPresent() || !voters.stream().allMatch(PartitionUse.Voters::isComplete)) {
       return moved;
     }
     var successor =
-        PartitionPlacement.nextLeader(members).filter(next -> mayLead.test(next.replica()));
+        PartitionPlacement.nextLeader(voters).filter(next -> mayLead.test(next.replica()));
     if (successor.isEmpty()) {
       return Optional.empty();
     }

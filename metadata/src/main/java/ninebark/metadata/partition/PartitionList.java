@@ -41,20 +41,20 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
 
     /** Returns true if no leader responded. Size and load are then those of an earlier time. */
     public boolean isDown() {
-      return use.members().responsive().isEmpty();
+      return use.voters().responsive().isEmpty();
     }
 
     /** Returns the names of the servers that have the partition, and of one that gets it. */
     public String replicas() {
-      var members = use.members();
-      var wanted = partition.map(Partition::replicaIds).orElse(members.all());
-      return Stream.concat(members.all().stream(), wanted.stream())
+      var voters = use.voters();
+      var wanted = partition.map(Partition::replicaIds).orElse(voters.all());
+      return Stream.concat(voters.all().stream(), wanted.stream())
           .distinct()
           .sorted()
           .map(
               id ->
                   id
-                      + (!members.all().contains(id)
+                      + (!voters.all().contains(id)
                           ? " (joins)"
                           : wanted.contains(id) ? "" : " (leaves)"))
           .collect(Collectors.joining(", "));
@@ -127,16 +127,16 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
   public static List<Row> withDown(List<Row> earlier, Partition down, SplitLimits limits) {
     var rows = new ArrayList<>(earlier);
     if (rows.stream().noneMatch(row -> row.number() == down.number())) {
-      var members = new PartitionUse.Members("", down.replicaIds(), Set.of(), Set.of(), true);
-      var use = new PartitionUse(members, 0, 0, 0, Optional.empty(), true, Optional.empty());
+      var voters = new PartitionUse.Voters("", down.replicaIds(), Set.of(), Set.of(), true);
+      var use = new PartitionUse(voters, 0, 0, 0, Optional.empty(), true, Optional.empty());
       rows.add(new Row(Optional.of(down), Optional.empty(), use, Optional.empty(), limits));
     }
     rows.replaceAll(
         row -> {
           var silent =
-              new PartitionUse.Members("", row.use.members().all(), Set.of(), Set.of(), true);
+              new PartitionUse.Voters("", row.use.voters().all(), Set.of(), Set.of(), true);
           return row.number() == down.number()
-              ? new Row(row.partition, row.from, row.use.withMembers(silent), row.hotKey, limits)
+              ? new Row(row.partition, row.from, row.use.withVoters(silent), row.hotKey, limits)
               : row;
         });
     return List.copyOf(rows);

@@ -115,7 +115,7 @@ public final class PartitionMonitor implements Worker.Owner, AutoCloseable {
     change.ifPresent(sentence -> LOG.info("index: {}", sentence));
     boolean isCalm =
         change.isEmpty()
-            && newest.stream().skip(1).allMatch(row -> row.use().members().isComplete());
+            && newest.stream().skip(1).allMatch(row -> row.use().voters().isComplete());
     return isCalm ? nextSplit.left() : SHORT_INTERVAL;
   }
 

@@ -56,9 +56,9 @@ public final class SplitObstacles {
       return Optional.of("a replica is being moved");
     }
     for (var row : partitions) {
-      var members = row.use().members();
-      for (var id : new TreeSet<>(members.all())) {
-        if (!members.keepsUp(id)) {
+      var voters = row.use().voters();
+      for (var id : new TreeSet<>(voters.all())) {
+        if (!voters.keepsUp(id)) {
           return Optional.of("the replica %s does not respond or has not caught up".formatted(id));
         }
       }

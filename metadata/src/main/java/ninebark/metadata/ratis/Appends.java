@@ -48,9 +48,9 @@ final class Appends {
   }
 
   /**
-   * Appends entries that may replace others. Ratis notes their changes of members first, and
-   * forgets them when it truncates its log, so they are noted again. Both happen under the
-   * replica's lock, so that no election begins in between.
+   * Appends entries that may replace others. Ratis notes their changes of voters first, and forgets
+   * them when it truncates its log, so they are noted again. Both happen under the replica's lock,
+   * so that no election begins in between.
    */
   private CompletableFuture<AppendEntriesReplyProto> replace(AppendEntriesRequestProto request)
       throws IOException {
@@ -67,7 +67,7 @@ final class Appends {
       }
       var reply = pass(uncommitted);
       if (replica.getRaftLog().contains(TermIndex.valueOf(request.getEntriesList().getLast()))) {
-        RatisInternals.noteMembers(replica, request.getEntriesList());
+        RatisInternals.noteVoters(replica, request.getEntriesList());
       }
       isReplacing = true;
       return reply.whenComplete((_, _) -> isReplacing = false);
@@ -76,7 +76,7 @@ final class Appends {
 
   /**
    * Acknowledges entries that the log has already, like a heartbeat after the last of them. Ratis
-   * would forget the changes of members that follow them, although these stay in its log.
+   * would forget the changes of voters that follow them, although these stay in its log.
    */
   private CompletableFuture<AppendEntriesReplyProto> repeat(
       AppendEntriesRequestProto request, TermIndex last) throws IOException {

@@ -22,7 +22,7 @@ import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.function.CheckedSupplier;
 
 /**
- * A member of a group in Ratis, as the other members see it.
+ * A voter of a group in Ratis, as the other voters see it.
  *
  * <p>It passes their requests to Ratis one at a time. Ratis checks a leader's term and appends its
  * entries in two steps. In between, the replica could vote for a candidate that lacks the entries,
@@ -80,12 +80,12 @@ public final class CorrectedReplica {
             replica.getInfo(),
             groupCount,
             System::nanoTime,
-            () -> votes.isMember(replica.getId()) && guard.isComplete() && !appends.isReplacing(),
+            () -> votes.isVoter(replica.getId()) && guard.isComplete() && !appends.isReplacing(),
             () -> fitness.staysAway().isPresent());
     RatisInternals.setTimeouts(replica, timeouts);
   }
 
-  /** Ratis would refuse all votes of a new member until a leader has added it. */
+  /** Ratis would refuse all votes of a new voter until a leader has added it. */
   void start() throws IOException {
     if (replica.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
       RatisInternals.startAsFollower(replica);

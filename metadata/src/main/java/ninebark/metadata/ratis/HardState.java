@@ -62,7 +62,7 @@ public final class HardState {
     state.saveTerm(term);
   }
 
-  /** Lets a new member without files obey no leader of an earlier term. */
+  /** Lets a new voter without files obey no leader of an earlier term. */
   public static void join(IndexFolder folder, long term) throws IOException {
     new HardState(folder, true).write(new Saved(term, ""));
   }

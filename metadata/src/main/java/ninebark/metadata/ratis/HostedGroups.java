@@ -36,7 +36,7 @@ public final class HostedGroups implements StateMachine.Registry {
         stateMachines.get(id), () -> "Raft group " + id + ": has no replica in this process");
   }
 
-  /** Corrects a member of a group, while Ratis initializes its state machine. */
+  /** Corrects a voter of a group, while Ratis initializes its state machine. */
   public void correct(
       RaftServer.Division replica,
       HardState hardState,
@@ -47,7 +47,7 @@ public final class HostedGroups implements StateMachine.Registry {
         new CorrectedReplica(replica, hardState, guard, fitness, snapshots, stateMachines::size));
   }
 
-  /** Lets the requests of other replicas reach a corrected member that Ratis has started. */
+  /** Lets the requests of other replicas reach a corrected voter that Ratis has started. */
   public void serve(RaftGroupId id) throws IOException {
     var replica = starting.remove(id);
     replica.start();

@@ -15,9 +15,9 @@ import org.apache.ratis.util.LifeCycle;
  * Passes the chunks of snapshots to one replica.
  *
  * <p>With the last chunk, Ratis discards its log and acknowledges the snapshot, although none of
- * the files is synced. It also adopts the members that each chunk names, even those of a deposed
+ * the files is synced. It also adopts the voters that each chunk names, even those of a deposed
  * leader. So this class passes on only the files at first. When they are complete, it sends the
- * members in an empty chunk, makes the snapshot durable, and then sends an empty last chunk.
+ * voters in an empty chunk, makes the snapshot durable, and then sends an empty last chunk.
  *
  * <p>It also deletes the files of interrupted transfers, which Ratis leaves behind. Threads: one
  * request at a time, while no entries are appended.
@@ -99,8 +99,8 @@ public final class IncomingSnapshots {
   }
 
   /**
-   * An older change of members, if applied later, would overwrite the file with the snapshot's
-   * members.
+   * An older change of voters, if applied later, would overwrite the file with the snapshot's
+   * voters.
    */
   private static void requireApplied(RaftServer.Division replica) throws IOException {
     if (replica.getInfo().getLastAppliedIndex() < replica.getRaftLog().getLastCommittedIndex()) {
@@ -141,10 +141,10 @@ public final class IncomingSnapshots {
       }
       // Ratis would keep these entries, although they contradict the snapshot.
       log.truncate(position.getIndex()).join();
-      // With a later index, Ratis would forget the members when the next entry arrives.
-      var members = last.getLastRaftConfigurationLogEntryProto().toBuilder();
-      members.setIndex(Math.min(members.getIndex(), position.getIndex()));
-      pass(replica, emptyChunk(last, 1).setLastRaftConfigurationLogEntryProto(members));
+      // With a later index, Ratis would forget the voters when the next entry arrives.
+      var voters = last.getLastRaftConfigurationLogEntryProto().toBuilder();
+      voters.setIndex(Math.min(voters.getIndex(), position.getIndex()));
+      pass(replica, emptyChunk(last, 1).setLastRaftConfigurationLogEntryProto(voters));
       receiver.keep(received(), position);
       var end = emptyChunk(last, 2);
       end.getSnapshotChunkBuilder().setDone(true);

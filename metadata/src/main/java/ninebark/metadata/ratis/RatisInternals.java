@@ -27,7 +27,7 @@ public final class RatisInternals {
   private static final Field CACHE;
   private static final Method OPEN_SEGMENT_BYTES;
   private static final Field STATE;
-  private static final Method NOTE_MEMBERS;
+  private static final Method NOTE_VOTERS;
   private static final Method START;
   private static final Method FOLLOW;
   private static final Method STAND;
@@ -41,7 +41,7 @@ public final class RatisInternals {
       CACHE = SegmentedRaftLog.class.getDeclaredField("cache");
       OPEN_SEGMENT_BYTES = CACHE.getType().getDeclaredMethod("getOpenSegmentSizeInBytes");
       STATE = replica.getDeclaredField("state");
-      NOTE_MEMBERS = STATE.getType().getDeclaredMethod("updateConfiguration", List.class);
+      NOTE_VOTERS = STATE.getType().getDeclaredMethod("updateConfiguration", List.class);
       START = replica.getDeclaredMethod("startAsPeer", RaftPeerRole.class);
       FOLLOW =
           replica.getDeclaredMethod(
@@ -54,7 +54,7 @@ public final class RatisInternals {
               CACHE,
               OPEN_SEGMENT_BYTES,
               STATE,
-              NOTE_MEMBERS,
+              NOTE_VOTERS,
               START,
               FOLLOW,
               STAND)
@@ -95,7 +95,7 @@ public final class RatisInternals {
     }
   }
 
-  /** Lets a replica run although its log does not name it as a member. */
+  /** Lets a replica run although its log does not name it as a voter. */
   static void startAsFollower(RaftServer.Division replica) throws IOException {
     call(START, replica, RaftPeerRole.FOLLOWER);
   }
@@ -110,11 +110,11 @@ public final class RatisInternals {
     call(STAND, replica, true);
   }
 
-  /** Makes a replica use the changes of members among the last entries of its log. */
-  static void noteMembers(RaftServer.Division replica, List<LogEntryProto> entries)
+  /** Makes a replica use the changes of voters among the last entries of its log. */
+  static void noteVoters(RaftServer.Division replica, List<LogEntryProto> entries)
       throws IOException {
     try {
-      call(NOTE_MEMBERS, STATE.get(replica), entries);
+      call(NOTE_VOTERS, STATE.get(replica), entries);
     } catch (IllegalAccessException impossible) {
       throw new IllegalStateException(impossible);
     }

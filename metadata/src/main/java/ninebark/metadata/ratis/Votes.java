@@ -9,7 +9,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The votes of one replica. Raft requires that it votes without regard to the members that it knows
+ * The votes of one replica. Raft requires that it votes without regard to the voters that it knows
  * (Ongaro's dissertation, 4.1), because its log may lack their latest change. Ratis refuses if that
  * log lacks the candidate or the voter, so a running majority might never elect a leader. This
  * class decides those cases, and leaves all others to Ratis.
@@ -28,7 +28,7 @@ record Votes(RaftServer.Division voter, HardState hardState, RequestGuard guard)
 
     boolean mayVote = guard.mayVoteFor(TermIndex.valueOf(request.getCandidateLastEntry()));
     var candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
-    boolean areMembers = isMember(candidate) && isMember(voter.getId());
+    boolean areMembers = isVoter(candidate) && isVoter(voter.getId());
     var reply =
         areMembers ? voter.getRaftServer().requestVote(request).toBuilder() : decide(request);
     boolean isGranted =
@@ -83,15 +83,15 @@ record Votes(RaftServer.Division voter, HardState hardState, RequestGuard guard)
    * Returns the entry that a candidate must have, if the log removes this replica. The others may
    * still need its vote, while Ratis does not let it stand, even if its log is the longest. It may
    * disregard its removal and all later entries, because they are committed only on a majority of
-   * the remaining members, and that majority overlaps each majority of the former members.
+   * the remaining voters, and that majority overlaps each majority of the former voters.
    *
-   * <p>If the number of the former members is even, each of their majorities contains a majority of
+   * <p>If the number of the former voters is even, each of their majorities contains a majority of
    * the remaining ones. The replica then also disregards the uncommitted entries before its
-   * removal, because all running members may lack them. If that number is odd, a majority of the
-   * remaining members needs no further vote.
+   * removal, because all running voters may lack them. If that number is odd, a majority of the
+   * remaining voters needs no further vote.
    */
   Optional<TermIndex> lastBeforeRemoval() throws IOException {
-    if (isMember(voter.getId())) {
+    if (isVoter(voter.getId())) {
       return Optional.empty();
     }
     var log = voter.getRaftLog();
@@ -106,7 +106,7 @@ record Votes(RaftServer.Division voter, HardState hardState, RequestGuard guard)
           && entry.getConfigurationEntry().getOldPeersList().stream()
               .anyMatch(peer -> peer.getId().equals(voter.getId().toByteString()))) {
         boolean isEven = entry.getConfigurationEntry().getOldPeersCount() % 2 == 0;
-        // A leader changes the members only after an entry of its own term.
+        // A leader changes the voters only after an entry of its own term.
         return Optional.of(
             TermIndex.valueOf(entry.getTerm(), isEven ? lastCommitBefore(index) : index - 1));
       }
@@ -116,7 +116,7 @@ record Votes(RaftServer.Division voter, HardState hardState, RequestGuard guard)
   }
 
   /**
-   * Returns the last index before a change of members that is known to be committed. That includes
+   * Returns the last index before a change of voters that is known to be committed. That includes
    * the previous change, because a leader commits one change before it begins the next.
    */
   private long lastCommitBefore(long change) throws IOException {
@@ -129,8 +129,8 @@ record Votes(RaftServer.Division voter, HardState hardState, RequestGuard guard)
     }
   }
 
-  /** Returns true if the log of this replica names a member. */
-  boolean isMember(RaftPeerId id) {
+  /** Returns true if the log of this replica names a voter. */
+  boolean isVoter(RaftPeerId id) {
     return voter.getRaftConf().getCurrentPeers().stream().anyMatch(peer -> peer.getId().equals(id));
   }
 }

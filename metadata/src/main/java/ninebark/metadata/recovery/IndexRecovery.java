@@ -25,7 +25,7 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.replica.RaftIndex;
 import ninebark.metadata.raft.replica.RecoveredReplica;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.recovery.ContentAssembler.CompleteContent;
 import ninebark.metadata.recovery.FoundStripes.Stripe;
 import ninebark.metadata.recovery.Scratch.Table;
@@ -52,14 +52,13 @@ import ninebark.storagenode.shard.RocksMemory;
  * new index is built in a separate folder and moved into place at the end.
  *
  * @param work folder for building the index, on the file system of its final folder
- * @param replicaMembership standalone, or the only initial blob of a group that others join
- *     afterwards
+ * @param replicaMode standalone, or the only initial blob of a group that others join afterwards
  * @param cipher decrypts the names of objects in shards
  * @param stripesOf creates a reader of stripes for a cluster map; the caller closes it
  */
 public record IndexRecovery(
     Path work,
-    ReplicaMembership replicaMembership,
+    ReplicaMode replicaMode,
     UUID cluster,
     DiskAccess diskAccess,
     DataCipher cipher,
@@ -97,35 +96,35 @@ public record IndexRecovery(
 
   /**
    * Returns true if the index in this folder has ever had a cluster map; an index created by a
-   * start after the loss has none. A blob of a group always has data, because none is ever
-   * created next to disks that are in use.
+   * start after the loss has none. A blob of a group always has data, because none is ever created
+   * next to disks that are in use.
    *
    * @throws IOException if an existing index cannot be opened
    */
   public static boolean hasData(
-      Path index, ReplicaMembership replicaMembership, RocksMemory memory, IndexLimits config)
+      Path index, ReplicaMode replicaMode, RocksMemory memory, IndexLimits config)
       throws IOException {
     if (!IndexFolder.exists(index)) {
       return false;
     }
-    if (!(replicaMembership instanceof ReplicaMembership.Standalone)) {
+    if (!(replicaMode instanceof ReplicaMode.Standalone)) {
       return true;
     }
-    try (var opened = open(index, replicaMembership, memory, config, InstantSource.system())) {
+    try (var opened = open(index, replicaMode, memory, config, InstantSource.system())) {
       return opened.query(new Query.ReadClusterMap()).isPresent();
     }
   }
 
   private static RaftIndex open(
       Path index,
-      ReplicaMembership replicaMembership,
+      ReplicaMode replicaMode,
       RocksMemory memory,
       IndexLimits config,
       InstantSource clock)
       throws IOException {
     return RaftIndex.open(
         index,
-        replicaMembership,
+        replicaMode,
         config,
         memory,
         clock,
@@ -153,7 +152,7 @@ public record IndexRecovery(
    */
   @Cost.Declared(Cost.PER_PASS)
   public RecoveryResult recover(Path index) throws IOException {
-    if (hasData(index, replicaMembership, memory, config)) {
+    if (hasData(index, replicaMode, memory, config)) {
       throw new IOException(
           "the index in "
               + index
@@ -245,7 +244,7 @@ public record IndexRecovery(
     }
 
     private RaftIndex openIndex() throws IOException {
-      return open(folder, replicaMembership, memory, config, clock);
+      return open(folder, replicaMode, memory, config, clock);
     }
 
     RecoveryResult run(RestoredSnapshots snapshots) throws IOException {
@@ -303,7 +302,7 @@ public record IndexRecovery(
       while (true) {
         Folders.delete(folder);
         var restored = snapshots.restoreNewest();
-        RecoveredReplica.create(folder, replicaMembership, snapshots.rows(), memory, now);
+        RecoveredReplica.create(folder, replicaMode, snapshots.rows(), memory, now);
         long newestKnownMillis;
         try (var index = openIndex()) {
           newestKnownMillis = inventory.readNewHeaders(index, restored.recent(), now);

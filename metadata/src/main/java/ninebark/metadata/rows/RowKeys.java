@@ -26,7 +26,7 @@ import ninebark.storagenode.StripeId;
  * <pre>
  * family     key
  * SYSTEM     "applied"                                      written by the row store, not by commands
- *            "history"                                      outline of the log, written by members of a group
+ *            "history"                                      outline of the log, written by voters of a group
  *            "store-time"                                   the time of the store
  *            "state" | "map" | "lease" | "level"
  *            "map-epochs"                                   epochs of the current cluster map and of "map"

@@ -92,7 +92,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
 
     /**
      * Returns a number that rises by one with each applied command that a recovery would miss. It
-     * is empty if the rows can change in other ways too, as those of a member of a group can.
+     * is empty if the rows can change in other ways too, as those of a voter of a group can.
      */
     default Optional<Long> changeCount() throws IOException {
       return Optional.empty();

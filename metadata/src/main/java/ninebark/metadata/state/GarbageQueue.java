@@ -31,8 +31,8 @@ import ninebark.storagenode.StripeId;
  *
  * <p>Invariant: a stripe's count is the number of contents, parts, annotations and garbage rows
  * that reference it. A stripe is listed for erasure only while its garbage row is the last
- * reference. A reference to a blob of a pack counts as its stored length, so the count of a pack
- * is its referenced bytes.
+ * reference. A reference to a blob of a pack counts as its stored length, so the count of a pack is
+ * its referenced bytes.
  */
 final class GarbageQueue {
   /** Maximum extents in one page of garbage, regardless of the requested number of rows. */
@@ -110,8 +110,7 @@ final class GarbageQueue {
     int blobBytes =
         switch (blob.location()) {
           case Extent.OwnStripe _, Extent.Remote _ ->
-              throw new IllegalStateException(
-                  "row of a pack: found " + blob + ", expected a blob");
+              throw new IllegalStateException("row of a pack: found " + blob + ", expected a blob");
           case Extent.InPack place -> place.blobBytes();
         };
     return new PackUse(

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import ninebark.metadata.ClockReadings;
 import ninebark.metadata.raft.IndexPeer;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 
 /**
@@ -18,13 +18,13 @@ import ninebark.metadata.raft.replica.SelfRepairingIndex;
  */
 public record IndexPeers(
     String self,
-    IndexMembers members,
+    IndexVoters voters,
     Supplier<List<IndexPeer>> listed,
     Optional<SelfRepairingIndex> replica)
     implements Timekeeper.Peers {
   @Override
   public ClockReadings read() throws IOException {
-    return members.readClocks(listed.get());
+    return voters.readClocks(listed.get());
   }
 
   @Override

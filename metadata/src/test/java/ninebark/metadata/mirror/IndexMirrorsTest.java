@@ -33,7 +33,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.replica.RaftIndexTest;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.replica.TestGroup;
 import ninebark.storagenode.DiskId;
@@ -126,7 +126,7 @@ class IndexMirrorsTest {
     var index =
         SelfRepairingIndex.open(
             home,
-            new ReplicaMembership.Standalone(Optional.of(mirrors)),
+            new ReplicaMode.Standalone(Optional.of(mirrors)),
             IndexLimits.DEFAULT,
             memory,
             InstantSource.system(),

@@ -99,7 +99,7 @@ class PartitionSplitterTest {
 
   private static PartitionUse use(long bytes, long requestsPerMinute, boolean isTrimmed) {
     return new PartitionUse(
-        PartitionUse.Members.alone("r1"),
+        PartitionUse.Voters.alone("r1"),
         9,
         bytes,
         requestsPerMinute,
@@ -132,7 +132,7 @@ class PartitionSplitterTest {
     var hot = Optional.of(new HotKey(HALF_OF_LOAD, 50));
     measure(
         9,
-        new PartitionUse(PartitionUse.Members.alone("r1"), 9, 0, 61, hot, true, Optional.empty()));
+        new PartitionUse(PartitionUse.Voters.alone("r1"), 9, 0, 61, hot, true, Optional.empty()));
     assertThat(splits).isEmpty();
   }
 
@@ -147,15 +147,15 @@ class PartitionSplitterTest {
   @Test
   void no_partition_is_split_while_a_replica_is_silent_or_lags() throws Exception {
     var all = Set.of("r1", "r2", "r3");
-    measureLarge(new PartitionUse.Members("r1", all, Set.of("r1", "r2"), Set.of(), true));
-    measureLarge(new PartitionUse.Members("r1", all, all, Set.of("r3"), true));
+    measureLarge(new PartitionUse.Voters("r1", all, Set.of("r1", "r2"), Set.of(), true));
+    measureLarge(new PartitionUse.Voters("r1", all, all, Set.of("r3"), true));
     assertThat(splits).isEmpty();
-    measureLarge(new PartitionUse.Members("r1", all, all, Set.of(), true));
+    measureLarge(new PartitionUse.Voters("r1", all, all, Set.of(), true));
     assertThat(splits).hasSize(1);
   }
 
-  private void measureLarge(PartitionUse.Members members) throws IOException {
-    measure(9, new PartitionUse(members, 9, 101, 0, Optional.empty(), true, Optional.empty()));
+  private void measureLarge(PartitionUse.Voters voters) throws IOException {
+    measure(9, new PartitionUse(voters, 9, 101, 0, Optional.empty(), true, Optional.empty()));
   }
 
   private void measureTwo(int count, PartitionUse first, PartitionUse second) throws IOException {

@@ -112,11 +112,11 @@ class PlainRatisTest {
     }
   }
 
-  private void start(String members) throws IOException {
+  private void start(String voters) throws IOException {
     var properties = new RaftProperties();
     RaftConfigKeys.Rpc.setType(properties, new NoNetwork());
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, TimeDuration.ONE_DAY);
-    start(properties, peers(members));
+    start(properties, peers(voters));
   }
 
   /** Lets the replica lead a group in which b responds, and c is offline. */
@@ -145,7 +145,7 @@ class PlainRatisTest {
     timeOut();
   }
 
-  private void start(RaftProperties properties, List<RaftPeer> members) throws IOException {
+  private void start(RaftProperties properties, List<RaftPeer> voters) throws IOException {
     RaftServerConfigKeys.setStorageDir(properties, List.of(folder.toFile()));
     RaftServerConfigKeys.setSleepDeviationThreshold(properties, TimeDuration.ONE_DAY);
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, TimeDuration.ONE_DAY);
@@ -156,7 +156,7 @@ class PlainRatisTest {
     server =
         RaftServer.newBuilder()
             .setServerId(RaftPeerId.valueOf("a"))
-            .setGroup(RaftGroup.valueOf(group, members))
+            .setGroup(RaftGroup.valueOf(group, voters))
             .setStateMachine(rows)
             .setOption(RaftStorage.StartupOption.RECOVER)
             .setProperties(properties)
@@ -179,9 +179,9 @@ class PlainRatisTest {
         .toList();
   }
 
-  private static LogEntryProto entry(long term, long index, String members) {
+  private static LogEntryProto entry(long term, long index, String voters) {
     var entry = LogEntryProto.newBuilder().setTerm(term).setIndex(index);
-    peers(members)
+    peers(voters)
         .forEach(peer -> entry.getConfigurationEntryBuilder().addPeers(peer.getRaftPeerProto()));
     return entry.build();
   }
@@ -213,14 +213,14 @@ class PlainRatisTest {
     return server.requestVote(request.build()).getServerReply().getSuccess();
   }
 
-  private InstallSnapshotResult sendSnapshot(long term, long index, LogEntryProto members)
+  private InstallSnapshotResult sendSnapshot(long term, long index, LogEntryProto voters)
       throws IOException {
     rows.received = TermIndex.valueOf(term, index);
     var request =
         InstallSnapshotRequestProto.newBuilder()
             .setServerRequest(from("b"))
             .setLeaderTerm(term)
-            .setLastRaftConfigurationLogEntryProto(members);
+            .setLastRaftConfigurationLogEntryProto(voters);
     request
         .getSnapshotChunkBuilder()
         .setRequestId("1")
@@ -229,7 +229,7 @@ class PlainRatisTest {
     return server.installSnapshot(request.build()).getResult();
   }
 
-  private int memberCount() {
+  private int voterCount() {
     return replica.getRaftConf().getCurrentPeers().size();
   }
 
@@ -275,28 +275,28 @@ class PlainRatisTest {
         new FutureTask<>(() -> server.appendEntries(entries(1, entry(1, 0, "abcd")).build()));
     try (var _ = ((RaftLogBase) replica.getRaftLog()).readLock()) {
       Thread.ofPlatform().start(reply);
-      await("the check of the term", () -> memberCount() == 4);
+      await("the check of the term", () -> voterCount() == 4);
       assertThat(getsVote("c", 0, 0)).isTrue();
     }
     assertThat(reply.get().getResult()).isEqualTo(AppendResult.SUCCESS);
   }
 
   @Test
-  void a_repeated_entry_erases_later_members() throws IOException {
+  void a_repeated_entry_erases_later_voters() throws IOException {
     start("abc");
     append(entries(1, entry(1, 0, "abc"), entry(1, 1, "abcd")));
     append(entries(1, entry(1, 0, "abc")));
     assertThat(replica.getRaftLog().get(1)).isEqualTo(entry(1, 1, "abcd"));
-    assertThat(memberCount()).isEqualTo(3);
+    assertThat(voterCount()).isEqualTo(3);
   }
 
   @Test
-  void a_truncation_erases_the_members_of_the_new_entries() throws IOException {
+  void a_truncation_erases_the_voters_of_the_new_entries() throws IOException {
     start("abc");
     append(entries(1, entry(1, 0, "abc")));
     append(entries(2, entry(2, 0, "abc"), entry(2, 1, "abcd")));
     assertThat(replica.getRaftLog().get(1)).isEqualTo(entry(2, 1, "abcd"));
-    assertThat(memberCount()).isEqualTo(3);
+    assertThat(voterCount()).isEqualTo(3);
   }
 
   @Test
@@ -316,16 +316,16 @@ class PlainRatisTest {
         var _ = replica.getRaftLog().appendEntry(entry(last.getTerm(), last.getIndex() + 1, "abc"));
       }
       assertThat(reply.get().getResult()).isEqualTo(AppendResult.SUCCESS);
-      assertThat(memberCount()).isEqualTo(4);
+      assertThat(voterCount()).isEqualTo(4);
     }
   }
 
   @Test
-  void the_snapshot_of_a_deposed_leader_changes_the_members() throws IOException {
+  void the_snapshot_of_a_deposed_leader_changes_the_voters() throws IOException {
     start("abc");
     append(entries(2, entry(2, 0, "abc")));
     assertThat(sendSnapshot(1, 0, entry(1, 0, "ab"))).isEqualTo(InstallSnapshotResult.NOT_LEADER);
-    assertThat(memberCount()).isEqualTo(2);
+    assertThat(voterCount()).isEqualTo(2);
   }
 
   @Test
@@ -347,7 +347,7 @@ class PlainRatisTest {
   }
 
   @Test
-  void the_entry_after_a_snapshot_erases_its_members() throws IOException {
+  void the_entry_after_a_snapshot_erases_its_voters() throws IOException {
     start("abc");
     assertThat(sendSnapshot(1, 5, entry(1, 7, "abcde"))).isEqualTo(InstallSnapshotResult.SUCCESS);
     var next =
@@ -356,7 +356,7 @@ class PlainRatisTest {
             .setIndex(6)
             .setMetadataEntry(MetadataProto.getDefaultInstance());
     append(entries(1, next.build()).setPreviousLog(rows.received.toProto()));
-    assertThat(memberCount()).isEqualTo(3);
+    assertThat(voterCount()).isEqualTo(3);
   }
 
   /** A follower does not stand for election while a request is running. */
@@ -410,14 +410,14 @@ class PlainRatisTest {
   }
 
   @Test
-  void a_new_member_gives_no_vote() throws IOException {
+  void a_new_voter_gives_no_vote() throws IOException {
     start("");
     append(entries(1, entry(1, 0, "bcd")).setInitializing(true));
     assertThatThrownBy(() -> getsVote("c", 1, 1)).isInstanceOf(ServerNotReadyException.class);
   }
 
   @Test
-  void a_member_whose_removal_is_not_committed_neither_votes_nor_stands() throws Exception {
+  void a_voter_whose_removal_is_not_committed_neither_votes_nor_stands() throws Exception {
     start("abcd");
     append(entries(1, entry(1, 0, "abcd"), entry(1, 1, "bcd")));
     assertThat(getsVote("c", 1, 1)).isFalse();
@@ -428,7 +428,7 @@ class PlainRatisTest {
 
   @ParameterizedTest
   @CsvSource({"abcd, -1, 1", "abcd, 2, 2", "abcd, 4, 3", "abcde, -1, 3"})
-  void the_corrected_vote_of_such_a_member_demands_no_uncommitted_entry_in_a_group_of_four(
+  void the_corrected_vote_of_such_a_voter_demands_no_uncommitted_entry_in_a_group_of_four(
       String former, long commitIndex, long demandedIndex) throws IOException {
     start("abc");
     var write =
@@ -475,7 +475,7 @@ class PlainRatisTest {
   }
 
   @Test
-  void a_new_leader_drops_the_old_members_of_an_uncommitted_change() throws Exception {
+  void a_new_leader_drops_the_old_voters_of_an_uncommitted_change() throws Exception {
     start("a");
     var change = entry(1, 0, "ab").toBuilder();
     change.getConfigurationEntryBuilder().addOldPeers(replica.getPeer().getRaftPeerProto());
@@ -607,7 +607,7 @@ class PlainRatisTest {
   }
 
   @Test
-  void an_older_entry_overwrites_the_stored_members_of_a_snapshot() throws Exception {
+  void an_older_entry_overwrites_the_stored_voters_of_a_snapshot() throws Exception {
     start("abc");
     append(entries(1, entry(1, 0, "abc"), entry(1, 1, "abcd"), entry(1, 2, "abcde")));
     var lock = RaftLogBase.class.getDeclaredField("lock");

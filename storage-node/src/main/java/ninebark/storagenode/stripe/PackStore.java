@@ -47,8 +47,8 @@ import org.slf4j.LoggerFactory;
  * Writes the packs of a {@link StripeStore} and reads their tables.
  *
  * <p>In a cluster it leaves the writing to the storage nodes, each of which runs this same class
- * for a {@link PackOrder}. Only a pack with blobs from a remote tier is written here, because
- * nodes have no access to providers.
+ * for a {@link PackOrder}. Only a pack with blobs from a remote tier is written here, because nodes
+ * have no access to providers.
  *
  * <p>It takes no buffers of uploads, because those may be waiting for the space that a pack frees.
  * Threads: see {@link Packs}.

@@ -471,8 +471,8 @@ final class StripeWrite {
   }
 
   /**
-   * Stores the blobs of an upload's pack as stripes, because a machine went away while the pack
-   * was filled or written.
+   * Stores the blobs of an upload's pack as stripes, because a machine went away while the pack was
+   * filled or written.
    */
   private Written writeBlobs(Uploaded upload) throws IOException, InterruptedException {
     var writes = new ArrayList<StripeWrite>();

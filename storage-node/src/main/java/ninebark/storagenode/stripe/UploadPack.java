@@ -27,9 +27,9 @@ import ninebark.storagenode.trace.Trace;
  * Writes a large upload directly as a pack with the long-term erasure code, to avoid re-encoding.
  *
  * <p>The result is the same as if the upload had written stripes and re-encoding had packed them:
- * each blob is as long as a stripe, is compressed and encrypted by itself, and has its owner in
- * the pack's table. So reads, repair, compaction, backups and tiers have no further case. A blob
- * is encrypted on a thread of its own while the next blob arrives.
+ * each blob is as long as a stripe, is compressed and encrypted by itself, and has its owner in the
+ * pack's table. So reads, repair, compaction, backups and tiers have no further case. A blob is
+ * encrypted on a thread of its own while the next blob arrives.
  *
  * <p>Threads: one. The pack ends with either {@link #send} or {@link #discard}.
  */
@@ -157,8 +157,7 @@ final class UploadPack {
   }
 
   private ByteBuffer nextBlob() {
-    int length =
-        Math.min(plan.blobLength(), plan.length() - earlier.size() * plan.blobLength());
+    int length = Math.min(plan.blobLength(), plan.length() - earlier.size() * plan.blobLength());
     return buffer.memory().asSlice(plan.offsetOf(earlier.size()), length).asByteBuffer();
   }
 

@@ -31,9 +31,9 @@ import ninebark.storagenode.StripeOwner;
  * The stripes of an old store of any size, computed from a seed instead of being stored. Computed
  * disks list and read these stripes, and a computed index references them, so both agree.
  *
- * <p>The packs were written evenly over three years, and each has lost the same number of blobs
- * to deletions. After them come the unpacked stripes of objects that are between one and two days
- * old, so that their re-encoding is due. Every stripe has a number, in the order of creation.
+ * <p>The packs were written evenly over three years, and each has lost the same number of blobs to
+ * deletions. After them come the unpacked stripes of objects that are between one and two days old,
+ * so that their re-encoding is due. Every stripe has a number, in the order of creation.
  *
  * <p>The stored bytes of all objects are zeros, which no key decrypts. But each pack has a valid
  * table and valid parity, so everything that works without keys finds the stripes intact.
@@ -188,8 +188,7 @@ public final class ComputedStripes {
     long pack = object / size.livePerPack();
     int blob = Math.floorMod(object + seed, size.blobsPerPack);
     var whole = stripe(pack);
-    var own =
-        new Extent(blobId(pack, blob), whole.group(), size.objectBytes, whole.shardBytes());
+    var own = new Extent(blobId(pack, blob), whole.group(), size.objectBytes, whole.shardBytes());
     return own.packedInto(whole, blob * own.storedLength(), blobBytes);
   }
 

@@ -61,9 +61,7 @@ class PackStoreTest {
         .store
         .packs()
         .write(
-            List.copyOf(blobs),
-            Packs.Target.of(cluster.map.groups(), false),
-            Packs.Throttle.NONE);
+            List.copyOf(blobs), Packs.Target.of(cluster.map.groups(), false), Packs.Throttle.NONE);
   }
 
   @Test
@@ -168,10 +166,7 @@ class PackStoreTest {
     var second =
         new FutureTask<>(
             () ->
-                cluster
-                    .store
-                    .packs()
-                    .write(blobs.subList(1, 2), target, _ -> hasBegun.set(true)));
+                cluster.store.packs().write(blobs.subList(1, 2), target, _ -> hasBegun.set(true)));
     var thread = Thread.ofPlatform().unstarted(second);
 
     var first =

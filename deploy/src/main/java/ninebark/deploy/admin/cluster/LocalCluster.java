@@ -407,7 +407,7 @@ public final class LocalCluster {
     }
     if (Membership.read(data).orElseThrow().self().holdsKeys()) {
       try (var identity = ClusterIdentity.read(data);
-          var replicas = identity.replicas().members()) {
+          var replicas = identity.replicas().voters()) {
         while (replicas.list(START_TIMEOUT).size() < identity.machines().voterCount()) {
           pause(deadline, "some index replicas have not joined in time; see their logs");
         }

@@ -114,8 +114,8 @@ public record WorkCosts(
   }
 
   /**
-   * Returns the bytes that the writer of packs exchanges with other nodes for each byte of a
-   * blob: it reads the blob, and writes it with parity. The verification sends only signatures.
+   * Returns the bytes that the writer of packs exchanges with other nodes for each byte of a blob:
+   * it reads the blob, and writes it with parity. The verification sends only signatures.
    */
   public double packedTraffic() {
     return 1 + (double) longTerm.n() / longTerm.k();
@@ -128,8 +128,8 @@ public record WorkCosts(
   }
 
   /**
-   * Returns the cost of copying so many bytes of blobs out of their packs into new ones. To
-   * confirm them, a cluster also reads the rest of the old packs and some of their parity.
+   * Returns the cost of copying so many bytes of blobs out of their packs into new ones. To confirm
+   * them, a cluster also reads the rest of the old packs and some of their parity.
    *
    * @param deletedBytes the other blobs of those packs
    */

@@ -536,11 +536,11 @@ final class Findings {
       partition
           .problem()
           .ifPresent(problem -> report(FindingText.PARTITION_BUSY, partition.number(), problem));
-      for (var replica : new TreeSet<>(partition.use().members().lagging())) {
+      for (var replica : new TreeSet<>(partition.use().voters().lagging())) {
         report(
             FindingText.INDEX_REPLICA_LAGS,
             replica,
-            Amounts.span(PartitionUse.Members.MAX_LAG),
+            Amounts.span(PartitionUse.Voters.MAX_LAG),
             partition.number());
       }
     }

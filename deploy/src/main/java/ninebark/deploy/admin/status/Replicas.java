@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionList;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 
 /** The known state of the index replicas. */
 sealed interface Replicas {
@@ -19,11 +19,11 @@ sealed interface Replicas {
    */
   record Replica(String name, String az, boolean isLeader, Duration silence, long lagEntries) {
     static Replica offline(String name, String az) {
-      return new Replica(name, az, false, IndexMembers.MAX_SILENCE, 0);
+      return new Replica(name, az, false, IndexVoters.MAX_SILENCE, 0);
     }
 
     boolean isOnline() {
-      return silence.compareTo(IndexMembers.MAX_SILENCE) < 0;
+      return silence.compareTo(IndexVoters.MAX_SILENCE) < 0;
     }
   }
 
@@ -43,10 +43,10 @@ sealed interface Replicas {
 
     /** Returns the replicas of one partition. */
     Reported of(PartitionList.Row partition) {
-      var members = partition.use().members().all();
+      var voters = partition.use().voters().all();
       // One that was removed from the index counts as offline.
       return new Reported(
-          members.stream()
+          voters.stream()
               .map(
                   id ->
                       all.stream()
@@ -64,7 +64,7 @@ sealed interface Replicas {
       var root = this;
       var others = new ArrayList<Reported>();
       for (var row : partitions) {
-        var lagging = row.use().members().lagging();
+        var lagging = row.use().voters().lagging();
         if (row.number() == 0) {
           root = without(lagging);
         } else {
@@ -79,7 +79,7 @@ sealed interface Replicas {
       return of(partition).all.stream()
           .filter(Replica::isOnline)
           .map(Replica::name)
-          .filter(name -> !partition.use().members().responsive().contains(name))
+          .filter(name -> !partition.use().voters().responsive().contains(name))
           .sorted()
           .toList();
     }

@@ -46,7 +46,7 @@ import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.quota.QuotaUse;
 import ninebark.metadata.raft.IndexPeer;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.time.Timekeeper;
 import ninebark.scrubber.Scrubber;
 import ninebark.scrubber.scrub.ScrubScheduler;
@@ -150,7 +150,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   /** Queries the leader of the index for the state of all replicas. */
   public interface ReplicaSource {
-    List<IndexMembers.Member> query() throws IOException;
+    List<IndexVoters.Voter> query() throws IOException;
   }
 
   /** Results of the last queries to the index. */
@@ -298,7 +298,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
     try {
       var reports = sources.replicas().get().query();
       long newestEntry =
-          reports.stream().mapToLong(IndexMembers.Member::committedIndex).max().orElse(0);
+          reports.stream().mapToLong(IndexVoters.Voter::committedIndex).max().orElse(0);
       return new Replicas.Reported(
           reports.stream()
               .map(

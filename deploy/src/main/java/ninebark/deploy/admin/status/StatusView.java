@@ -294,7 +294,7 @@ public record StatusView(
                               one.use().keys(),
                               one.use().bytes(),
                               one.use().requestsPerMinute() / 60,
-                              one.use().members().leader(),
+                              one.use().voters().leader(),
                               one.replicas(),
                               one.problem()))
                   .toList());

@@ -659,7 +659,7 @@ class StatusEvaluationTest {
 
   private static PartitionList.Row idle(Optional<Partition> partition, String... members) {
     var group =
-        new PartitionUse.Members(members[0], Set.of(members), Set.of(members), Set.of(), true);
+        new PartitionUse.Voters(members[0], Set.of(members), Set.of(members), Set.of(), true);
     var use = new PartitionUse(group, 9, 9, 0, Optional.empty(), true, Optional.empty());
     return new PartitionList.Row(
         partition, Optional.empty(), use, Optional.empty(), SplitLimits.DEFAULT);
@@ -694,8 +694,8 @@ class StatusEvaluationTest {
     var row = idle(partition(4, three.toArray(String[]::new)), "index-1");
     var use =
         row.use()
-            .withMembers(
-                new PartitionUse.Members(
+            .withVoters(
+                new PartitionUse.Voters(
                     "index-1", three, Set.of("index-1", "index-3"), Set.of(), true));
     trouble =
         only(
@@ -713,9 +713,9 @@ class StatusEvaluationTest {
   void a_replica_that_responds_but_lags_is_reported_for_each_partition() {
     assertThat(headlineWithOfflineReplicas(0)).startsWith("OK");
     var three = Set.of("index-1", "index-2", "index-3");
-    var members = new PartitionUse.Members("index-1", three, three, Set.of("index-2"), true);
+    var members = new PartitionUse.Voters("index-1", three, three, Set.of("index-2"), true);
     for (var row : trouble.partitions()) {
-      var use = row.use().withMembers(members);
+      var use = row.use().withVoters(members);
       var lagging =
           new PartitionList.Row(row.partition(), row.from(), use, row.hotKey(), row.limits());
       trouble = only(all -> all.partitions = List.of(lagging));
@@ -759,7 +759,7 @@ class StatusEvaluationTest {
         new PartitionUse.HotKey(new KeyPosition(new BucketId(1), new ObjectKey("a.jpg")), 70);
     var busy =
         new PartitionUse(
-            PartitionUse.Members.alone("index-1"),
+            PartitionUse.Voters.alone("index-1"),
             9,
             9,
             60 * 12_000,
@@ -768,7 +768,7 @@ class StatusEvaluationTest {
             Optional.empty());
     var idle =
         new PartitionUse(
-            PartitionUse.Members.alone("index-1"),
+            PartitionUse.Voters.alone("index-1"),
             9,
             9,
             0,

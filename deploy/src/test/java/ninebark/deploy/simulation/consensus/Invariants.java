@@ -92,10 +92,10 @@ final class Invariants {
   private final NavigableMap<Long, Committed> committed = new TreeMap<>();
   private final NavigableMap<TermIndex, RaftConfigurationProto> configurations = new TreeMap<>();
 
-  /** The members that each replica last stood with. Their entry may never have left its log. */
+  /** The voters that each replica last stood with. Their entry may never have left its log. */
   private final Map<String, RaftConfiguration> candidacies = new TreeMap<>();
 
-  private final NavigableMap<Long, Set<String>> committedMembers = new TreeMap<>();
+  private final NavigableMap<Long, Set<String>> committedVoters = new TreeMap<>();
 
   /** The content of the last entry that a client has submitted. */
   Optional<ByteString> newestCommands = Optional.empty();
@@ -103,7 +103,7 @@ final class Invariants {
   Invariants(Schedule schedule, UUID group, Set<String> founders) {
     this.schedule = schedule;
     this.group = group;
-    committedMembers.put(-1L, founders);
+    committedVoters.put(-1L, founders);
   }
 
   private void require(boolean holds, String finding, Object... details) {
@@ -125,7 +125,7 @@ final class Invariants {
     if (machine.isNewcomer(group)
         && Files.notExists(machine.folderOf(group).resolve("hard-state"))
         && promisesOf(machine).term > 0) {
-      schedule.count("returns of former members");
+      schedule.count("returns of former voters");
       forget(machine);
     }
   }
@@ -188,32 +188,32 @@ final class Invariants {
     return entries.keySet().stream().mapToLong(TermIndex::getIndex).max().orElse(0);
   }
 
-  boolean wasMember(Machine machine) {
-    return committedMembers.values().stream().anyMatch(ids -> ids.contains(machine.id));
+  boolean wasVoter(Machine machine) {
+    return committedVoters.values().stream().anyMatch(ids -> ids.contains(machine.id));
   }
 
-  /** Returns true for a founder that has never applied an entry as a voting member. */
+  /** Returns true for a founder that has never applied an entry as a voting voter. */
   boolean hasMissedFounding(Machine machine) {
-    return committedMembers.get(-1L).contains(machine.id) && !established.contains(machine.id);
+    return committedVoters.get(-1L).contains(machine.id) && !established.contains(machine.id);
   }
 
-  Set<String> members() {
-    return committedMembers.lastEntry().getValue();
+  Set<String> voters() {
+    return committedVoters.lastEntry().getValue();
   }
 
-  /** Returns the sets of members of which a leader may need a majority. */
+  /** Returns the sets of voters of which a leader may need a majority. */
   List<Set<String>> quorums() {
-    var all = new ArrayList<>(List.of(members()));
+    var all = new ArrayList<>(List.of(voters()));
     configurations.forEach(
-        (position, members) -> {
-          if (position.getIndex() >= committedMembers.lastKey()) {
-            all.add(ids(members.getPeersList()));
-            all.add(ids(members.getOldPeersList()));
+        (position, voters) -> {
+          if (position.getIndex() >= committedVoters.lastKey()) {
+            all.add(ids(voters.getPeersList()));
+            all.add(ids(voters.getOldPeersList()));
           }
         });
-    for (var members : candidacies.values()) {
-      if (members.getLogEntryIndex() > committedMembers.lastKey()) {
-        all.add(ids(members.getCurrentPeers().stream().map(RaftPeer::getRaftPeerProto).toList()));
+    for (var voters : candidacies.values()) {
+      if (voters.getLogEntryIndex() > committedVoters.lastKey()) {
+        all.add(ids(voters.getCurrentPeers().stream().map(RaftPeer::getRaftPeerProto).toList()));
       }
     }
     all.removeIf(Set::isEmpty);
@@ -276,28 +276,28 @@ final class Invariants {
     if (known == null && entry.hasConfigurationEntry()) {
       configurations.put(position, entry.getConfigurationEntry());
       if (entry.getConfigurationEntry().getOldPeersCount() > 0) {
-        schedule.count("changes of members");
-        schedule.faults.notice(Nemesis.Moment.NEW_MEMBERS, leader);
+        schedule.count("changes of voters");
+        schedule.faults.notice(Nemesis.Moment.NEW_VOTERS, leader);
       }
     }
   }
 
   private void checkElection(Machine leader, LogEntryProto first) {
     long term = first.getTerm();
-    var members = ids(first.getConfigurationEntry().getPeersList());
+    var voters = ids(first.getConfigurationEntry().getPeersList());
     long voteCount =
-        members.stream().filter(id -> leader.id.equals(votes.get(new Ballot(id, term)))).count();
-    require(voteCount > members.size() / 2, "a leader was not elected", leader, term, members);
+        voters.stream().filter(id -> leader.id.equals(votes.get(new Ballot(id, term)))).count();
+    require(voteCount > voters.size() / 2, "a leader was not elected", leader, term, voters);
     for (var lost : committed.tailMap(first.getIndex()).values()) {
       require(lost.term >= term, "a leader lacks a committed entry", leader, term, lost.position);
     }
-    var before = committedMembers.lowerEntry(first.getIndex()).getValue();
-    long serverCount = Stream.concat(members.stream(), before.stream()).distinct().count();
+    var before = committedVoters.lowerEntry(first.getIndex()).getValue();
+    long serverCount = Stream.concat(voters.stream(), before.stream()).distinct().count();
     require(
-        members.size() / 2 + before.size() / 2 + 2 > serverCount,
-        "two majorities have no common member",
+        voters.size() / 2 + before.size() / 2 + 2 > serverCount,
+        "two majorities have no common voter",
         before,
-        members);
+        voters);
   }
 
   private void vote(Machine voter, long term, String candidate) {
@@ -362,7 +362,7 @@ final class Invariants {
         > Math.max(requests.commitIndex, Math.max(requests.snapshotIndex, snapshot.getIndex()))) {
       return Optional.of("an entry was committed without a comparison");
     }
-    long membersIndex = replica.getRaftConf().getLogEntryIndex();
+    long votersIndex = replica.getRaftConf().getLogEntryIndex();
     try {
       var last = log.getLastEntryTermIndex();
       if (last != null
@@ -371,10 +371,10 @@ final class Invariants {
         return Optional.of("a log contradicts its snapshot");
       }
       boolean isOutdated =
-          membersIndex < committedMembers.floorKey(snapshot.getIndex())
+          votersIndex < committedVoters.floorKey(snapshot.getIndex())
               || List.copyOf(configurations.keySet()).stream()
-                  .anyMatch(each -> each.getIndex() > membersIndex && log.contains(each));
-      return Optional.of("a replica uses outdated members")
+                  .anyMatch(each -> each.getIndex() > votersIndex && log.contains(each));
+      return Optional.of("a replica uses outdated voters")
           .filter(_ -> isOutdated && info.isFollower());
     } catch (IllegalArgumentException | IllegalStateException _) {
       // The log was closed meanwhile.
@@ -423,7 +423,7 @@ final class Invariants {
       checkForgotten(voter, request);
       require(
           !voter.isResyncing(group) || voter.isNewcomer(group),
-          "a member voted during its resync",
+          "a voter voted during its resync",
           voter,
           term);
       schedule.faults.notice(Nemesis.Moment.VOTE, voter);
@@ -465,11 +465,11 @@ final class Invariants {
 
   private void promiseEntry(Machine machine, long term, TermIndex position) {
     promiseTerm(machine, term);
-    var members = configurations.floorEntry(position);
-    // No commit depends on a replica that is being removed, or is not a member yet.
+    var voters = configurations.floorEntry(position);
+    // No commit depends on a replica that is being removed, or is not a voter yet.
     if (entries.containsKey(position)
-        && members != null
-        && ids(members.getValue().getPeersList()).contains(machine.id)) {
+        && voters != null
+        && ids(voters.getValue().getPeersList()).contains(machine.id)) {
       promisesOf(machine)
           .acknowledged
           .merge(term, position, BinaryOperator.maxBy(Comparator.naturalOrder()));
@@ -516,7 +516,7 @@ final class Invariants {
 
   /**
    * Returns true if a candidate's leader went on to remove the voter, and if any two majorities of
-   * the candidate's members overlap without that voter.
+   * the candidate's voters overlap without that voter.
    */
   private boolean isDispensable(Machine voter, TermIndex lastOfCandidate) {
     var next = configurations.higherEntry(lastOfCandidate);
@@ -570,11 +570,11 @@ final class Invariants {
                     later,
                     own.position));
     if (configurations.containsKey(own.position)) {
-      committedMembers.put(entry.getIndex(), ids(configurations.get(own.position).getPeersList()));
+      committedVoters.put(entry.getIndex(), ids(configurations.get(own.position).getPeersList()));
     }
   }
 
-  /** Checks the term and the members that a replica uses. Threads: one of its process. */
+  /** Checks the term and the voters that a replica uses. Threads: one of its process. */
   void checkState(Machine machine, RaftServer.Division replica) {
     synchronized (replica) {
       if (replica.getInfo().getLifeCycleState() != LifeCycle.State.RUNNING) {
@@ -583,7 +583,7 @@ final class Invariants {
       long promised = promisesOf(machine).term;
       long applied = machine.appliedIndex(group);
       long term = replica.getInfo().getCurrentTerm();
-      long membersIndex = replica.getRaftConf().getLogEntryIndex();
+      long votersIndex = replica.getRaftConf().getLogEntryIndex();
 
       require(term >= promised, "a replica forgot its term", machine, term, promised);
       var newest = promisesOf(machine).acknowledged.lastEntry();
@@ -593,13 +593,9 @@ final class Invariants {
           "a replica lost an acknowledged entry",
           machine,
           synced);
-      var due = committedMembers.floorEntry(applied);
+      var due = committedVoters.floorEntry(applied);
       require(
-          membersIndex >= due.getKey(),
-          "a replica uses outdated members",
-          machine,
-          membersIndex,
-          due);
+          votersIndex >= due.getKey(), "a replica uses outdated voters", machine, votersIndex, due);
     }
   }
 }

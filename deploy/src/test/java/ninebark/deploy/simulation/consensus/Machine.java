@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import ninebark.deploy.simulation.SimulatedProcess;
 import ninebark.metadata.raft.IndexPeer;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.revert.DrivePositions;
 import ninebark.metadata.ratis.HostedGroups;
@@ -88,16 +88,16 @@ final class Machine {
   }
 
   private void serve() {
-    var membership =
+    var mode =
         isFounder
-            ? new ReplicaMembership.InitialMember(schedule.founders, id, Schedule.TRANSPORT)
-            : new ReplicaMembership.JoiningMember(schedule.everyServer, id, Schedule.TRANSPORT);
+            ? new ReplicaMode.InitialVoter(schedule.founders, id, Schedule.TRANSPORT)
+            : new ReplicaMode.JoiningVoter(schedule.everyServer, id, Schedule.TRANSPORT);
     try {
       // The rows of the explorer need no memory of RocksDB.
       var opened =
           SelfRepairingIndex.open(
               folder,
-              membership,
+              mode,
               schedule.limits,
               null,
               InstantSource.system(),
@@ -257,7 +257,7 @@ final class Machine {
     }
   }
 
-  /** Returns true if the replica was no member when its folder was created. */
+  /** Returns true if the replica was no voter when its folder was created. */
   boolean isNewcomer(UUID group) {
     return Files.exists(folderOf(group).resolve("newcomer"));
   }

@@ -28,7 +28,7 @@ final class Nemesis {
     VOTE,
     NEW_LEADER,
     ACKNOWLEDGEMENT,
-    NEW_MEMBERS,
+    NEW_VOTERS,
     SNAPSHOT,
     INSTALLATION,
     TRUNCATION,
@@ -76,7 +76,7 @@ final class Nemesis {
 
   private static final List<Moment> RARE =
       List.of(
-          Moment.START, Moment.NEW_LEADER, Moment.NEW_MEMBERS, Moment.SNAPSHOT, Moment.PREEMPTION);
+          Moment.START, Moment.NEW_LEADER, Moment.NEW_VOTERS, Moment.SNAPSHOT, Moment.PREEMPTION);
 
   /** The moments at which a replica changes its role or replaces its log. */
   private static final Set<Moment> CHANGES =
@@ -187,7 +187,7 @@ final class Nemesis {
   /** Lets time pass until a moment of a random kind, if one comes soon. */
   void awaitMoment() {
     var moment =
-        schedule.random.nextBoolean() ? Moment.NEW_MEMBERS : schedule.any(List.of(Moment.values()));
+        schedule.random.nextBoolean() ? Moment.NEW_VOTERS : schedule.any(List.of(Moment.values()));
     noticed.clear();
     for (int millis = 0; millis < 5000 && !noticed.contains(moment); millis++) {
       schedule.scheduler.run(Duration.ofMillis(1));

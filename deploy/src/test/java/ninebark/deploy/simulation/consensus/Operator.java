@@ -12,7 +12,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Query;
 import ninebark.metadata.StoreTime;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.routing.PartitionedIndex;
 import ninebark.storagenode.failure.Failures;
 
@@ -26,7 +26,7 @@ final class Operator {
   }
 
   private final Schedule schedule;
-  final boolean changesMembers;
+  final boolean changesVoters;
   private PartitionedIndex index;
   private boolean isReady;
   private boolean isActive = true;
@@ -34,7 +34,7 @@ final class Operator {
 
   Operator(Schedule schedule) {
     this.schedule = schedule;
-    changesMembers = schedule.random.nextInt(3) > 0;
+    changesVoters = schedule.random.nextInt(3) > 0;
   }
 
   /** Returns true when the index has its bucket and its partitions. */
@@ -70,7 +70,7 @@ final class Operator {
     }
     isReady = true;
     begun.join();
-    while (changesMembers && isActive) {
+    while (changesVoters && isActive) {
       var _ = attempt(schedule.isSplit ? this::movePartition : this::changeServers);
       schedule.sleep(Duration.ofMillis(schedule.random.nextInt(4000)));
     }
@@ -105,25 +105,25 @@ final class Operator {
   }
 
   private void changeServers() throws IOException {
-    try (var members = IndexMembers.connect(schedule.everyServer, Schedule.TRANSPORT)) {
-      var current = members.list().stream().map(IndexMembers.Member::id).toList();
+    try (var voters = IndexVoters.connect(schedule.everyServer, Schedule.TRANSPORT)) {
+      var current = voters.list().stream().map(IndexVoters.Voter::id).toList();
       var leaver = schedule.any(current);
       var joiner =
           schedule.servers.stream()
-              .filter(each -> !schedule.invariants(Schedule.ROOT).wasMember(each))
+              .filter(each -> !schedule.invariants(Schedule.ROOT).wasVoter(each))
               .findFirst();
       if (current.size() > 3 && (current.size() > 4 || schedule.random.nextBoolean())) {
         schedule.log("the operator removes {}", leaver);
-        members.remove(leaver);
+        voters.remove(leaver);
       } else if (joiner.isPresent()) {
         joiner.get().isWanted = true;
         joiner.get().start();
         schedule.sleep(Duration.ofSeconds(1));
         schedule.log("the operator adds {}", joiner.get());
         if (schedule.random.nextBoolean()) {
-          members.add(joiner.get().peer);
+          voters.add(joiner.get().peer);
         } else {
-          members.replace(leaver, joiner.get().peer);
+          voters.replace(leaver, joiner.get().peer);
         }
       }
     }
@@ -131,15 +131,15 @@ final class Operator {
 
   void handOver() {
     var group = schedule.any(schedule.groups());
-    var successor = schedule.any(List.copyOf(schedule.invariants(group).members()));
+    var successor = schedule.any(List.copyOf(schedule.invariants(group).voters()));
     schedule.gateway.process.start(
         "hand-over",
         () ->
             attempt(
                 () -> {
-                  try (var members =
-                      IndexMembers.connect(schedule.everyServer.of(group), Schedule.TRANSPORT)) {
-                    members.transferLeadership(successor);
+                  try (var voters =
+                      IndexVoters.connect(schedule.everyServer.of(group), Schedule.TRANSPORT)) {
+                    voters.transferLeadership(successor);
                   }
                 }));
   }

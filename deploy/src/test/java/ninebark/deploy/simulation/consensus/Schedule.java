@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It may begin with a single fault, which the clients must hardly notice. Three phases follow.
  * First, clients and an operator work amid faults. Then only a majority is healthy, which must
- * serve the clients. In the end all machines are healthy, and each member must catch up. The {@link
+ * serve the clients. In the end all machines are healthy, and each voter must catch up. The {@link
  * Invariants} hold throughout.
  */
 final class Schedule {
@@ -139,8 +139,8 @@ final class Schedule {
     return founders.peers().size() == 4 ? 3 : founders.peers().size();
   }
 
-  private void addGroup(UUID group, int memberCount) {
-    var ids = servers.stream().limit(memberCount).map(each -> each.id).toList();
+  private void addGroup(UUID group, int voterCount) {
+    var ids = servers.stream().limit(voterCount).map(each -> each.id).toList();
     invariants.put(group, new Invariants(this, group, new TreeSet<>(ids)));
   }
 
@@ -154,8 +154,8 @@ final class Schedule {
       gateway.process.start("operator", operator::run);
       open();
       operator.beginChanges();
-      if (isSplit && operator.changesMembers && random.nextBoolean()) {
-        // The partition moves meanwhile, so that former members return amid the faults.
+      if (isSplit && operator.changesVoters && random.nextBoolean()) {
+        // The partition moves meanwhile, so that former voters return amid the faults.
         scheduler.run(Duration.ofSeconds(10));
       }
       preemptions.start();
@@ -276,7 +276,7 @@ final class Schedule {
       }
     }
     long begun = load.now();
-    // A change of members that was under way may still take the majority away.
+    // A change of voters that was under way may still take the majority away.
     await(
         "no progress with the majority " + healthy,
         () -> load.hasProgressedSince(begun) || !isMajority(healthy));
@@ -286,20 +286,20 @@ final class Schedule {
     return groups().stream()
         .allMatch(
             group -> {
-              var voters =
+              var voting =
                   machines.stream()
                       .filter(each -> !lacksVote(each, group))
                       .map(each -> each.id)
                       .toList();
               return invariants(group).quorums().stream()
                   .allMatch(
-                      members ->
-                          members.stream().filter(voters::contains).count() > members.size() / 2);
+                      voters ->
+                          voters.stream().filter(voting::contains).count() > voters.size() / 2);
             });
   }
 
   /**
-   * Returns true for the members that PARTITIONS.md excuses from voting: one that has forgotten
+   * Returns true for the voters that PARTITIONS.md excuses from voting: one that has forgotten
    * entries, and one that has missed the beginning of its group.
    */
   boolean lacksVote(Machine machine, UUID group) {
@@ -313,10 +313,10 @@ final class Schedule {
     for (var group : groups()) {
       long committed = invariants(group).commitIndex();
       await(
-          "a member does not catch up",
+          "a voter does not catch up",
           () ->
               servers.stream()
-                  .filter(each -> invariants(group).members().contains(each.id))
+                  .filter(each -> invariants(group).voters().contains(each.id))
                   .allMatch(
                       each ->
                           each.index.isPresent()

@@ -50,7 +50,7 @@ public final class FeatureLevelGate implements AutoCloseable {
   private final Index index;
 
   /** The replicas; empty if the only one is in this process. */
-  private final Optional<IndexMembers> members;
+  private final Optional<IndexVoters> voters;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final BackgroundLoop loop;
@@ -64,9 +64,9 @@ public final class FeatureLevelGate implements AutoCloseable {
   private IOException refusal = new IOException("replicas not queried yet");
   private Deadline refusalEnd = Deadline.after(Duration.ZERO);
 
-  public FeatureLevelGate(Index index, Optional<IndexMembers> members, Features features) {
+  public FeatureLevelGate(Index index, Optional<IndexVoters> voters, Features features) {
     this.index = index;
-    this.members = members;
+    this.voters = voters;
     this.features = features;
     loop = new BackgroundLoop("feature-level", Cost.CONSTANT, POLL_INTERVAL, this::run);
   }
@@ -177,23 +177,22 @@ public final class FeatureLevelGate implements AutoCloseable {
 
   /** Requires that all replicas run this release or a later one. */
   private void requireReplicas() throws IOException {
-    if (members.isEmpty()) {
+    if (voters.isEmpty()) {
       return;
     }
-    for (var member : members.get().list()) {
+    for (var voter : voters.get().list()) {
       long known;
       try {
-        known =
-            members.get().client().queryReplica(member.id(), new Query.ReadReplicaFeatureLevel());
+        known = voters.get().client().queryReplica(voter.id(), new Query.ReadReplicaFeatureLevel());
       } catch (IOException failure) {
         throw new IOException(
             "replica %s does not report its feature level: %s"
-                .formatted(member.id(), Failures.describe(failure)),
+                .formatted(voter.id(), Failures.describe(failure)),
             failure);
       }
       if (known < features.level()) {
         throw new IOException(
-            "replica %s runs an older release; upgrade it first".formatted(member.id()));
+            "replica %s runs an older release; upgrade it first".formatted(voter.id()));
       }
     }
   }

@@ -62,7 +62,7 @@ public final class FreeSpaceGuard implements AutoCloseable {
 
   private final Optional<FileStore> device;
   private final Reserve reserve;
-  private final Optional<IndexMembers> members;
+  private final Optional<IndexVoters> voters;
   private final Shrinker shrinker;
   private final BackgroundLoop loop;
 
@@ -77,17 +77,17 @@ public final class FreeSpaceGuard implements AutoCloseable {
 
   /**
    * @param folder the replica in this process, if there is one
-   * @param members all replicas, if there are several
+   * @param voters all replicas, if there are several
    */
   public FreeSpaceGuard(
-      Optional<IndexFolder> folder, Optional<IndexMembers> members, Shrinker shrinker)
+      Optional<IndexFolder> folder, Optional<IndexVoters> voters, Shrinker shrinker)
       throws IOException {
     this.shrinker = shrinker;
     this.device =
         folder.isPresent() ? Optional.of(Folders.fileSystem(folder.get().log())) : Optional.empty();
     reserve = folder.map(IndexFolder::reserve).orElse(Reserve.NONE);
-    this.members = members;
-    isRedundant = members.isPresent();
+    this.voters = voters;
+    isRedundant = voters.isPresent();
     loop =
         new BackgroundLoop(
             "free space of the index's replicas", Cost.CONSTANT, MAX_INTERVAL, this::run);
@@ -202,22 +202,22 @@ public final class FreeSpaceGuard implements AutoCloseable {
    * @return the lowest
    */
   private long queryReplicas() throws IOException {
-    if (members.isEmpty()) {
+    if (voters.isEmpty()) {
       return Long.MAX_VALUE;
     }
-    var all = members.get().list();
-    var addresses = all.stream().map(IndexMembers.Member::address).toList();
-    var free = members.get().client().queryEach(addresses, new Query.ReadReplicaFreeSpace());
+    var all = voters.get().list();
+    var addresses = all.stream().map(IndexVoters.Voter::address).toList();
+    var free = voters.get().client().queryEach(addresses, new Query.ReadReplicaFreeSpace());
     isRedundant = canSpareOne(all.size());
     var found =
         all.stream()
-            .filter(member -> free.containsKey(member.address()) && free.get(member.address()) <= 0)
+            .filter(voter -> free.containsKey(voter.address()) && free.get(voter.address()) <= 0)
             .findFirst()
             .filter(_ -> !hasRoom(all.size(), free.values()))
             .map(
-                member ->
+                voter ->
                     "the device of the index replica %s has reached its reserve of %s MiB"
-                        .formatted(member.id(), IndexFolder.RESERVE_BYTES >> 20));
+                        .formatted(voter.id(), IndexFolder.RESERVE_BYTES >> 20));
     if (found.isPresent() && fullReplica.isEmpty()) {
       LOG.warn("{}: the index takes no more data until space is freed", found.get());
     }

@@ -68,7 +68,7 @@ public final class LeaderClient implements AutoCloseable {
   private static final int MAX_ATTEMPTS = 8;
   private static final TimeDuration RETRY_DELAY = TimeDuration.valueOf(25, TimeUnit.MILLISECONDS);
 
-  /** A leader that gives up a change of members would need as long to give it up again. */
+  /** A leader that gives up a change of voters would need as long to give it up again. */
   private static final RetryPolicy RETRY_POLICY =
       ExceptionDependentRetry.newBuilder()
           .setDefaultPolicy(
@@ -76,7 +76,7 @@ public final class LeaderClient implements AutoCloseable {
           .setExceptionToPolicy(ReconfigurationTimeoutException.class, RetryPolicies.noRetry())
           .build();
 
-  /** The leader responds to a change of the members when new ones have caught up. */
+  /** The leader responds to a change of the voters when new ones have caught up. */
   private static final TimeDuration CHANGE_TIMEOUT = TimeDuration.valueOf(1, TimeUnit.MINUTES);
 
   private final IndexTransport transport;
@@ -129,10 +129,10 @@ public final class LeaderClient implements AutoCloseable {
   }
 
   /**
-   * Replaces the current members by others. With the timeout of other requests, a retried request
+   * Replaces the current voters by others. With the timeout of other requests, a retried request
    * would be refused while the leader still works on the first one.
    */
-  RaftClientReply setMembers(RaftPeerId leader, List<RaftPeer> current, List<RaftPeer> target)
+  RaftClientReply setVoters(RaftPeerId leader, List<RaftPeer> current, List<RaftPeer> target)
       throws IOException {
     var arguments =
         SetConfigurationRequest.Arguments.newBuilder()
@@ -145,15 +145,15 @@ public final class LeaderClient implements AutoCloseable {
     }
   }
 
-  private RaftClient clientOf(RaftPeerId leader, List<RaftPeer> members, TimeDuration timeout)
+  private RaftClient clientOf(RaftPeerId leader, List<RaftPeer> voters, TimeDuration timeout)
       throws IOException {
-    if (members.stream().noneMatch(member -> member.getId().equals(leader))) {
+    if (voters.stream().noneMatch(voter -> voter.getId().equals(leader))) {
       // Ratis' client would throw a NullPointerException.
       throw new IOException(
-          "replica " + leader + " leads the index while its membership changes; try again");
+          "replica " + leader + " leads the index while its voters change; try again");
     }
     return client(transport, timeout)
-        .setRaftGroup(RaftGroup.valueOf(ratisClient.getGroupId(), members))
+        .setRaftGroup(RaftGroup.valueOf(ratisClient.getGroupId(), voters))
         .setLeaderId(leader)
         .build();
   }
@@ -188,9 +188,9 @@ public final class LeaderClient implements AutoCloseable {
   }
 
   /** Returns the log index of a new no-op entry, which leaves the time as it is. */
-  long commitNoOp(RaftPeerId leader, List<RaftPeer> members) throws IOException {
+  long commitNoOp(RaftPeerId leader, List<RaftPeer> voters) throws IOException {
     var envelope = new EntryFormat.Envelope(UUID.randomUUID(), 1, 0, 0);
-    try (var client = clientOf(leader, members, CONNECT_TIMEOUT)) {
+    try (var client = clientOf(leader, voters, CONNECT_TIMEOUT)) {
       var reply = client.io().send(message(EntryFormat.encode(envelope, List.of())));
       var _ = content(reply);
       return reply.getLogIndex();
@@ -202,9 +202,9 @@ public final class LeaderClient implements AutoCloseable {
    *
    * @param to empty for an election
    */
-  void transferLeadership(RaftPeerId leader, List<RaftPeer> members, Optional<RaftPeerId> to)
+  void transferLeadership(RaftPeerId leader, List<RaftPeer> voters, Optional<RaftPeerId> to)
       throws IOException {
-    try (var client = clientOf(leader, members, CONNECT_TIMEOUT)) {
+    try (var client = clientOf(leader, voters, CONNECT_TIMEOUT)) {
       var reply =
           client
               .admin()

@@ -30,7 +30,7 @@ import org.apache.ratis.protocol.RaftPeer;
 public final class RemoteIndex implements PartitionClient {
   private final IndexLimits config;
   private final LeaderClient client;
-  private final IndexMembers members;
+  private final IndexVoters voters;
   private final CommandBatcher batcher;
   private final FeatureLevelGate featureGate;
   private final FreeSpaceGuard freeSpace;
@@ -52,9 +52,9 @@ public final class RemoteIndex implements PartitionClient {
     this.batcher =
         new CommandBatcher(
             config, clock, System::nanoTime, UUID.randomUUID(), client::propose, metrics);
-    this.members = new IndexMembers(group, client);
-    this.featureGate = new FeatureLevelGate(this, Optional.of(members), features);
-    this.freeSpace = new FreeSpaceGuard(Optional.empty(), Optional.of(members), _ -> {});
+    this.voters = new IndexVoters(group, client);
+    this.featureGate = new FeatureLevelGate(this, Optional.of(voters), features);
+    this.freeSpace = new FreeSpaceGuard(Optional.empty(), Optional.of(voters), _ -> {});
     this.queryBatcher = new QueryBatcher(client, metrics);
     metrics.gauge(
         "queue.commands", "Changes that wait for a Raft entry", this, i -> i.batcher.queued());
@@ -110,9 +110,9 @@ public final class RemoteIndex implements PartitionClient {
         config, group, client, Features.OF_THIS_BUILD, clock, new SimpleMeterRegistry());
   }
 
-  /** Returns the members of the group as they were at most half a minute ago. */
+  /** Returns the voters of the group as they were at most half a minute ago. */
   public List<RaftPeer> peers() {
-    return members.lastSeen();
+    return voters.lastSeen();
   }
 
   @Override

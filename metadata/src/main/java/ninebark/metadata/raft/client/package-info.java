@@ -7,7 +7,7 @@
  * are nearly full. {@code FeatureLevelGate} refuses it if it is too new during an upgrade, and
  * decides when an upgrade finishes by itself.
  *
- * <p>{@code IndexMembers} adds and removes voters. How many machines vote, and which, is decided in
+ * <p>{@code IndexVoters} adds and removes voters. How many machines vote, and which, is decided in
  * {@code deploy.membership}.
  */
 package ninebark.metadata.raft.client;

@@ -24,7 +24,7 @@ public final class FollowerLag {
 
   /**
    * Returns the replicas that still lack an entry which they lacked at an earlier call, at least
-   * {@link PartitionUse.Members#MAX_LAG} ago.
+   * {@link PartitionUse.Voters#MAX_LAG} ago.
    *
    * @param commitIndexes of the leader and of the followers that respond, by their ids
    */
@@ -38,7 +38,7 @@ public final class FollowerLag {
           var target = targets.get(id);
           if (target == null || index >= target.logIndex) {
             targets.put(id, new Target(newest, now));
-          } else if (now - target.sinceNanos >= PartitionUse.Members.MAX_LAG.toNanos()) {
+          } else if (now - target.sinceNanos >= PartitionUse.Voters.MAX_LAG.toNanos()) {
             lagging.add(id);
           }
         });

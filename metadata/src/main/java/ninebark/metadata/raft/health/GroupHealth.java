@@ -11,22 +11,21 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.health.ProbeDelay.Reading;
 
 /**
- * Evaluates the members of one Raft group by comparing them. A member is <em>impaired</em> only if
- * a majority of the group is much better off. So nothing is impaired if all drives are slow, if all
- * machines are overloaded, or if the group cannot do without the member.
+ * Evaluates the voters of one Raft group by comparing them. A voter is <em>impaired</em> only if a
+ * majority of the group is much better off. So nothing is impaired if all drives are slow, if all
+ * machines are overloaded, or if the group cannot do without the voter.
  *
- * @param servers the last report of each member that has ever sent one, and of the leader, by its
- *     id
- * @param current the members whose reports are recent; only they count towards a majority
+ * @param servers the last report of each voter that has ever sent one, and of the leader, by its id
+ * @param current the voters whose reports are recent; only they count towards a majority
  */
-public record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> current) {
+public record GroupHealth(int voterCount, Map<String, Server> servers, Set<String> current) {
   /** A smaller {@link ProbeDelay} is not worth an election. */
   static final long MIN_DELAY_MILLIS = 600;
 
   private static final int OUTLIER_FACTOR = 5;
   private static final int BUSY_FACTOR = 3;
 
-  /** Only a member that no longer answers exceeds this delay, because finished waits fade. */
+  /** Only a voter that no longer answers exceeds this delay, because finished waits fade. */
   private static final long MAX_PATIENCE_MILLIS = 6_000;
 
   /** The sums alone would exaggerate a small difference near the grace time. */
@@ -68,8 +67,8 @@ public record GroupHealth(int memberCount, Map<String, Server> servers, Set<Stri
     }
   }
 
-  Optional<Impairment> impairment(String member) {
-    return Optional.ofNullable(servers.get(member))
+  Optional<Impairment> impairment(String voter) {
+    return Optional.ofNullable(servers.get(voter))
         .flatMap(
             suspect ->
                 Stream.of(Impairment.values())
@@ -105,22 +104,22 @@ public record GroupHealth(int memberCount, Map<String, Server> servers, Set<Stri
   }
 
   private boolean isMajority(Predicate<Server> condition) {
-    return current.stream().map(servers::get).filter(condition).count() > memberCount / 2;
+    return current.stream().map(servers::get).filter(condition).count() > voterCount / 2;
   }
 
-  boolean staysAway(String member) {
-    return servers.containsKey(member) && servers.get(member).staysAway;
+  boolean staysAway(String voter) {
+    return servers.containsKey(voter) && servers.get(voter).staysAway;
   }
 
-  /** Returns those of these members that may lead. Members that stay away move to the end. */
-  public List<String> successors(List<String> members) {
-    return members.stream()
-        .filter(member -> impairment(member).isEmpty())
+  /** Returns those of these voters that may lead. Voters that stay away move to the end. */
+  public List<String> successors(List<String> voters) {
+    return voters.stream()
+        .filter(voter -> impairment(voter).isEmpty())
         .sorted(Comparator.comparing(this::staysAway))
         .toList();
   }
 
-  /** Returns true if a member with this free space must take no more entries. */
+  /** Returns true if a voter with this free space must take no more entries. */
   boolean dropsBehind(long freeBytes) {
     return freeBytes < MIN_FREE_BYTES
         || (freeBytes < LOW_BYTES && isMajority(other -> other.freeBytes >= LOW_BYTES));

@@ -15,7 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.metadata.raft.GroupMembers;
+import ninebark.metadata.raft.GroupVoters;
 import ninebark.metadata.raft.transport.ReplicaConnections;
 import ninebark.metadata.ratis.ServerFitness;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -115,7 +115,7 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
     device = Folders.fileSystem(folder.log());
   }
 
-  /** Starts to probe the members of the root partition, which are all servers of the index. */
+  /** Starts to probe the voters of the root partition, which are all servers of the index. */
   public void start(RaftServer.Division ofRoot, ReplicaConnections toOthers) {
     root = ofRoot;
     connections = toOthers;
@@ -227,11 +227,11 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
 
   /** Returns the health of a replica's group, as far as this server knows it. */
   public GroupHealth of(RaftServer.Division replica) {
-    var members = replica.getRaftConf().getCurrentPeers();
+    var voters = replica.getRaftConf().getCurrentPeers();
     var servers = new HashMap<String, GroupHealth.Server>();
     var current = new HashSet<String>();
-    for (var member : members) {
-      var id = member.getId().toString();
+    for (var voter : voters) {
+      var id = voter.getId().toString();
       var link = links.get(id);
       if (id.equals(folder.replica())) {
         servers.put(id, report());
@@ -252,7 +252,7 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
                 Optional.ofNullable(links.get(id))
                     .flatMap(link -> link.report)
                     .ifPresent(report -> servers.put(id, report)));
-    return new GroupHealth(members.size(), servers, current);
+    return new GroupHealth(voters.size(), servers, current);
   }
 
   private GroupHealth.Server report() {
@@ -273,7 +273,7 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
   /** Answers a probe of one of this server's replicas. */
   public ProbeReply reply(RaftServer.Division replica) {
     long term = replica.getInfo().getCurrentTerm();
-    var leader = GroupMembers.leaderOf(replica);
+    var leader = GroupVoters.leaderOf(replica);
     boolean isReached =
         leader
             .map(peer -> links.get(peer.getId().toString()))

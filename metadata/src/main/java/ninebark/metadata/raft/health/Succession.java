@@ -49,7 +49,7 @@ public final class Succession {
     this.groups = groups;
   }
 
-  /** Returns the last known leader, which may no longer be a member. Threads: any. */
+  /** Returns the last known leader, which may no longer be a voter. Threads: any. */
   Optional<RaftPeerId> leader() {
     return leader;
   }

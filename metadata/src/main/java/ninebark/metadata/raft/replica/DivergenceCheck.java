@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the {@code RunningDigest} of a replica with those of the other members. They differ
- * after a bug, a fault of the memory, or if two builds apply a command differently. A replica that
+ * Compares the {@code RunningDigest} of a replica with those of the other voters. They differ after
+ * a bug, a fault of the memory, or if two builds apply a command differently. A replica that
  * differs from a majority counts as damaged and is resynced, even if it leads.
  *
  * <p>Release 0.2.0 has no digest. So until the upgrade is finished, only the failed commands are
@@ -40,7 +40,7 @@ final class DivergenceCheck implements AutoCloseable {
   private volatile boolean hasDiverged;
   private int roundsLeft;
 
-  /** The applied index of the previous round, which the other members have probably reached. */
+  /** The applied index of the previous round, which the other voters have probably reached. */
   private long sampleIndex = -1;
 
   enum Decision {
@@ -49,11 +49,11 @@ final class DivergenceCheck implements AutoCloseable {
     UNDECIDED;
 
     /**
-     * @param digests those of the members that have responded, beginning with this replica's
+     * @param digests those of the voters that have responded, beginning with this replica's
      */
-    static Decision of(List<Long> digests, int memberCount) {
+    static Decision of(List<Long> digests, int voterCount) {
       return digests.stream()
-          .filter(digest -> Collections.frequency(digests, digest) > memberCount / 2)
+          .filter(digest -> Collections.frequency(digests, digest) > voterCount / 2)
           .findFirst()
           .map(ofMajority -> ofMajority.equals(digests.getFirst()) ? AGREED : OUTVOTED)
           .orElse(Set.copyOf(digests).size() == 1 ? AGREED : UNDECIDED);
@@ -114,7 +114,7 @@ final class DivergenceCheck implements AutoCloseable {
     var addresses = others.stream().map(RaftPeer::getAddress).toList();
     var digests = new ArrayList<>(List.of(own));
     index
-        .members()
+        .voters()
         .client()
         .queryEach(addresses, query)
         .values()

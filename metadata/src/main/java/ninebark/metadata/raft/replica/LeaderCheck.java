@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import ninebark.metadata.Query;
-import ninebark.metadata.raft.GroupMembers;
+import ninebark.metadata.raft.GroupVoters;
 import ninebark.metadata.raft.replica.MajorityPoll.Responses;
 import ninebark.metadata.raft.transport.NotLeaderException;
 import ninebark.metadata.raft.transport.ReplicaConnections;
@@ -26,7 +26,7 @@ import org.apache.ratis.server.RaftServer;
  *
  * <p>Ratis' own read index remembers one confirmation and does not check again at the same commit
  * index. A leader that was paused while another took over could then return outdated data. Here a
- * majority reports its term each time. If no member of a majority knows a term above this leader's,
+ * majority reports its term each time. If no voter of a majority knows a term above this leader's,
  * no other leader had been elected before they responded. No clock is involved, so a paused process
  * or virtual machine cannot cause a stale read.
  *
@@ -89,7 +89,7 @@ final class LeaderCheck {
       this.confirmation = confirmation;
       ofSettings =
           settings
-              .filter(first -> !first.log().hasMembers(GroupMembers.of(division.getRaftConf())))
+              .filter(first -> !first.log().hasVoters(GroupVoters.of(division.getRaftConf())))
               .map(first -> first.others().ask())
               .orElse(confirmation);
       this.term = term;
@@ -175,7 +175,7 @@ final class LeaderCheck {
                         && each.follower().equals(first.follower()))) {
       return Optional.of(
               Set.copyOf(List.of(division.getId(), RaftPeerId.valueOf(first.follower()))))
-          .filter(GroupMembers.of(division.getRaftConf())::isMajority)
+          .filter(GroupVoters.of(division.getRaftConf())::isMajority)
           .map(majority -> new Responses(majority, List.of()));
     }
     return Optional.empty();
@@ -186,6 +186,6 @@ final class LeaderCheck {
 
     return new NotLeaderException(
         "replica " + division.getId() + " does not lead the index",
-        GroupMembers.leaderOf(division).map(RaftPeer::getAddress).orElse(""));
+        GroupVoters.leaderOf(division).map(RaftPeer::getAddress).orElse(""));
   }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
-import ninebark.metadata.raft.GroupMembers;
+import ninebark.metadata.raft.GroupVoters;
 import ninebark.metadata.raft.transport.ReplicaConnections;
 import ninebark.metadata.raft.transport.ReplicaService.Kind;
 import org.apache.ratis.protocol.RaftPeer;
@@ -111,7 +111,7 @@ final class MajorityPoll {
 
   private final class Round {
     private final CompletableFuture<Responses> outcome;
-    private final GroupMembers members;
+    private final GroupVoters voters;
     private final Map<RaftPeerId, byte[]> responses = new HashMap<>();
     private final Set<RaftPeer> unasked = new HashSet<>();
     private int missing;
@@ -120,7 +120,7 @@ final class MajorityPoll {
     Round(CompletableFuture<Responses> outcome) {
       this.outcome = outcome;
       var configuration = division.getRaftConf();
-      members = GroupMembers.of(configuration);
+      voters = GroupVoters.of(configuration);
       unasked.addAll(configuration.getCurrentPeers());
       unasked.addAll(configuration.getPreviousPeers());
       unasked.removeIf(peer -> peer.getId().equals(division.getId()));
@@ -130,7 +130,7 @@ final class MajorityPoll {
     /** Asks as few replicas as needed, and the others if one of them is slow. */
     void start() {
       add(division.getId(), new byte[0]);
-      if (members.isMajority(responsive)) {
+      if (voters.isMajority(responsive)) {
         ask(peer -> responsive.contains(peer.getId()));
         LATER.execute(this::askOthers);
       } else {
@@ -173,7 +173,7 @@ final class MajorityPoll {
         if (response != null) {
           responses.put(from, response);
         }
-        isOpen = missing > 0 && !members.isMajority(responses.keySet());
+        isOpen = missing > 0 && !voters.isMajority(responses.keySet());
         isEnded = !isOpen;
       }
       if (!isOpen) {
@@ -185,7 +185,7 @@ final class MajorityPoll {
 
     private void end() {
       var majority = Set.copyOf(responses.keySet());
-      if (members.isMajority(majority)) {
+      if (voters.isMajority(majority)) {
         responsive = majority;
         responses.remove(division.getId());
         outcome.complete(new Responses(majority, List.copyOf(responses.values())));

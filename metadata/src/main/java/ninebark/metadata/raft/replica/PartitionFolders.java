@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.UUID;
 import ninebark.metadata.Partition;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.replica.Partitions.Step;
 import ninebark.metadata.raft.revert.ReplicaResync;
 import ninebark.metadata.raft.storage.ReplicaRows;
@@ -149,7 +149,7 @@ final class PartitionFolders {
   }
 
   /** Creates the folder of a replica that receives its rows from the others, unless it exists. */
-  synchronized void createEmpty(UUID group, IndexMembers.Standing standing) throws IOException {
+  synchronized void createEmpty(UUID group, IndexVoters.Standing standing) throws IOException {
     if (Files.notExists(of(group))) {
       var part = unfinished(group);
       Folders.delete(part);
@@ -172,7 +172,7 @@ final class PartitionFolders {
    * before Ratis starts the replica.
    *
    * @return empty if the rows are not those of the split: then the log or a snapshot names the
-   *     members
+   *     voters
    */
   Optional<Partition> begin(IndexFolder copy, ReplicaRows rows) throws IOException {
     if (copy.installedPosition().equals(AppliedPosition.NONE)

@@ -17,7 +17,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.IndexGroup;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.revert.CommitFile;
 import ninebark.metadata.raft.revert.LogComparison;
 import ninebark.metadata.raft.revert.ReplicaResync;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * This server's replica of a partition other than the root partition, from its start until it is
  * deleted.
  *
- * <p>As the leader, it gives the group the members that {@link Partition#replicas} names. If its
+ * <p>As the leader, it gives the group the voters that {@link Partition#replicas} names. If its
  * files are damaged, it resyncs them like {@link SelfRepairingIndex}. It deletes itself when the
  * partition has moved to other servers, or was merged.
  *
@@ -210,31 +210,31 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     return INTERVAL;
   }
 
-  /** Takes the next step towards the members that the partition should have. */
+  /** Takes the next step towards the voters that the partition should have. */
   private void lead(RaftIndex leader) throws IOException {
     var partition = leader.bounds().own().orElseThrow();
-    var members = leader.groupMembers();
+    var voters = leader.groupVoters();
     var wanted = IndexGroup.of(partition).peers();
     for (var peer : wanted) {
-      if (!members.responsive().contains(peer.id()) || !members.all().contains(peer.id())) {
+      if (!voters.responsive().contains(peer.id()) || !voters.all().contains(peer.id())) {
         server.invite(peer, partition);
       }
     }
-    if (members.all().equals(partition.replicaIds())) {
+    if (voters.all().equals(partition.replicaIds())) {
       return;
     }
     // Clients would wait for an election if the leader removed itself.
     if (partition.replicaIds().contains(server.id()) || !handOver(leader)) {
-      leader.members().changeTo(leader.peers(), wanted);
+      leader.voters().changeTo(leader.peers(), wanted);
       server.options().observer().completed(Partitions.Step.JOINED);
       LOG.info(
           "partition {}: has the replicas {}",
           partition.number(),
-          new TreeSet<>(leader.groupMembers().all()));
+          new TreeSet<>(leader.groupVoters().all()));
     }
   }
 
-  /** Lets a member lead that stays in the group; returns false if none is up to date. */
+  /** Lets a voter lead that stays in the group; returns false if none is up to date. */
   private boolean handOver(RaftIndex leader) throws IOException {
     var staying = leader.bounds().own().orElseThrow().replicas();
     return leader.handOver(staying.stream().map(Partition.Replica::id).toList());
@@ -242,21 +242,21 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
 
   /** Opens the replica without its files, if the others can do without them. */
   private void empty() throws IOException {
-    // Its repair may need a new member, which only a healthy leader can add.
+    // Its repair may need a new voter, which only a healthy leader can add.
     if (index.filter(RaftIndex::isLeader).isPresent()) {
       handOver(index.get());
     }
-    boolean isMember;
-    var standing = Optional.<IndexMembers.Standing>empty();
-    try (var members = server.connect(group)) {
-      isMember = members.list().stream().anyMatch(each -> each.id().equals(server.id()));
-      if (isMember) {
-        SelfRepairingIndex.requireHealthyMajority(members, server.id());
+    boolean isVoter;
+    var standing = Optional.<IndexVoters.Standing>empty();
+    try (var voters = server.connect(group)) {
+      isVoter = voters.list().stream().anyMatch(each -> each.id().equals(server.id()));
+      if (isVoter) {
+        SelfRepairingIndex.requireHealthyMajority(voters, server.id());
       }
-      keepIfLost(members);
+      keepIfLost(voters);
       if (index.isEmpty() && !IndexFolder.hasLog(path)) {
         // It may have lost its hard state, too.
-        standing = Optional.of(members.standing(server.id()));
+        standing = Optional.of(voters.standing(server.id()));
       }
     } catch (IOException failure) {
       throw new IOException(
@@ -272,22 +272,22 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     }
     LOG.warn("index replica in {}: resyncing from the other replicas", path);
     open(true);
-    state = isMember ? State.EMPTIED : State.RESYNCING;
+    state = isVoter ? State.EMPTIED : State.RESYNCING;
   }
 
-  private void keepIfLost(IndexMembers members) throws IOException {
-    if (LogComparison.isLost(CommitFile.read(path), members, server.id())) {
+  private void keepIfLost(IndexVoters voters) throws IOException {
+    if (LogComparison.isLost(CommitFile.read(path), voters, server.id())) {
       server.root().kept().begin(group);
     }
   }
 
   private void finishResync(RaftIndex resyncing) throws IOException {
-    if (!isMember(resyncing)) {
+    if (!isVoter(resyncing)) {
       return;
     }
     resyncing.awaitCaughtUp();
-    // Earlier entries may have named it, too. A leader gives up a new member that closes.
-    if (isMember(resyncing)) {
+    // Earlier entries may have named it, too. A leader gives up a new voter that closes.
+    if (isVoter(resyncing)) {
       stop();
       ReplicaResync.end(path);
       state = State.HEALTHY;
@@ -296,8 +296,8 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     }
   }
 
-  /** A removed replica never receives the end of its removal, so previous members do not count. */
-  private boolean isMember(RaftIndex replica) {
+  /** A removed replica never receives the end of its removal, so previous voters do not count. */
+  private boolean isVoter(RaftIndex replica) {
     return replica.peers().stream().anyMatch(peer -> peer.getId().toString().equals(server.id()));
   }
 
@@ -307,7 +307,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
             each ->
                 !each.hasStopped()
                     && each.leader().isPresent()
-                    && isMember(each)
+                    && isVoter(each)
                     && !each.bounds().hasEnded())
         .isEmpty();
   }
@@ -323,14 +323,14 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       }
       return;
     }
-    var members = currentMembers();
-    if (members.isEmpty()) {
+    var voters = currentVoters();
+    if (voters.isEmpty()) {
       mergedNanos = OptionalLong.of(System.nanoTime());
-    } else if (isWithoutThis(members.get())) {
+    } else if (isWithoutThis(voters.get())) {
       // The group may take it again at any moment, until it does not respond any more.
       stop();
       state = state == State.HEALTHY ? state : State.DAMAGED;
-      if (currentMembers().filter(this::isWithoutThis).isPresent()) {
+      if (currentVoters().filter(this::isWithoutThis).isPresent()) {
         try (var others = server.connect(group)) {
           keepIfLost(others);
         }
@@ -345,17 +345,17 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
         && !new RestoreHold(server.root()).state().lostWrites().isEmpty();
   }
 
-  private boolean isWithoutThis(PartitionUse.Members members) {
-    return members.isSettled() && !members.all().contains(server.id());
+  private boolean isWithoutThis(PartitionUse.Voters voters) {
+    return voters.isSettled() && !voters.all().contains(server.id());
   }
 
   /** Asks the partition's leader; empty if its predecessor has absorbed it. */
-  private Optional<PartitionUse.Members> currentMembers() throws IOException {
+  private Optional<PartitionUse.Voters> currentVoters() throws IOException {
     try (var all = server.connect()) {
       for (var partition : all.partitions()) {
         var own = partition.query(new Query.ReadPartitionBounds()).own();
         if (own.map(Partition::group).equals(Optional.of(group))) {
-          return Optional.of(partition.query(new Query.MeasurePartition()).members());
+          return Optional.of(partition.query(new Query.MeasurePartition()).voters());
         }
       }
       return Optional.empty();

@@ -74,7 +74,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
     INVITED,
     /** It has installed a snapshot. */
     RECEIVED,
-    /** The leader has changed the members. */
+    /** The leader has changed the voters. */
     JOINED,
     /** The old replica is closed, and its folder has lost its name. */
     LEFT
@@ -166,17 +166,15 @@ final class Partitions implements IndexInspector, AutoCloseable {
   /**
    * Prepares the rows of a replica that is being opened.
    *
-   * @return its membership; the given one unless its rows are those of a split
+   * @return its mode; the given one unless its rows are those of a split
    */
-  ReplicaMembership begin(IndexFolder folder, ReplicaRows rows, ReplicaMembership joining)
-      throws IOException {
+  ReplicaMode begin(IndexFolder folder, ReplicaRows rows, ReplicaMode joining) throws IOException {
     var self = joining.replicaId();
     return folders
         .begin(folder, rows)
         .filter(own -> own.replicaIds().contains(self))
-        .<ReplicaMembership>map(
-            own ->
-                new ReplicaMembership.InitialMember(IndexGroup.of(own), self, joining.transport()))
+        .<ReplicaMode>map(
+            own -> new ReplicaMode.InitialVoter(IndexGroup.of(own), self, joining.transport()))
         .orElse(joining);
   }
 

@@ -45,7 +45,7 @@ import ninebark.metadata.raft.RenamingException;
 import ninebark.metadata.raft.client.CommandBatcher;
 import ninebark.metadata.raft.client.FeatureLevelGate;
 import ninebark.metadata.raft.client.FreeSpaceGuard;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.client.LeaderRetry;
 import ninebark.metadata.raft.client.PartitionClient;
 import ninebark.metadata.raft.client.QueryBatcher;
@@ -53,10 +53,10 @@ import ninebark.metadata.raft.health.GroupHealth;
 import ninebark.metadata.raft.health.HealthMonitor;
 import ninebark.metadata.raft.replica.FollowerReads.Answer;
 import ninebark.metadata.raft.replica.ReplicaRole.DataPartition;
-import ninebark.metadata.raft.replica.ReplicaRole.Member;
 import ninebark.metadata.raft.replica.ReplicaRole.Peers;
 import ninebark.metadata.raft.replica.ReplicaRole.RootPartition;
 import ninebark.metadata.raft.replica.ReplicaRole.Standalone;
+import ninebark.metadata.raft.replica.ReplicaRole.Voter;
 import ninebark.metadata.raft.revert.DrivePositions;
 import ninebark.metadata.raft.revert.KeptReplicas;
 import ninebark.metadata.raft.revert.ReplicaResync;
@@ -76,7 +76,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The index replica in this process, standalone or member of a group.
+ * The index replica in this process, standalone or voter of a group.
  *
  * <p>A standalone replica reads its rows directly: a change is acknowledged after it was applied,
  * so a later query sees it. In a group, a leader first confirms that it still leads, and a follower
@@ -128,11 +128,11 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     this.role = role;
     this.metrics = metrics;
     // A partition may move to any server.
-    Optional<IndexMembers> servers =
+    Optional<IndexVoters> servers =
         switch (role) {
           case Standalone _ -> Optional.empty();
-          case RootPartition root -> Optional.of(root.peers().members());
-          case DataPartition data -> Optional.of(data.root().members());
+          case RootPartition root -> Optional.of(root.peers().voters());
+          case DataPartition data -> Optional.of(data.root().voters());
         };
     this.featureGate = new FeatureLevelGate(this, servers, options.features());
     this.freeSpace =
@@ -186,16 +186,16 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       MeterRegistry registry,
       Consumer<Throwable> panic)
       throws IOException {
-    return open(path, new ReplicaMembership.Standalone(), config, memory, clock, registry, panic);
+    return open(path, new ReplicaMode.Standalone(), config, memory, clock, registry, panic);
   }
 
   /**
-   * Opens a replica of any membership. A member of a group returns when it has started. It accepts
+   * Opens a replica of any mode. A voter of a group returns when it has started. It accepts
    * commands as soon as a majority is available; until then they wait.
    */
   public static RaftIndex open(
       Path path,
-      ReplicaMembership replicaMembership,
+      ReplicaMode replicaMode,
       IndexLimits config,
       RocksMemory memory,
       InstantSource clock,
@@ -204,7 +204,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       throws IOException {
     return open(
         path,
-        replicaMembership,
+        replicaMode,
         false,
         new ReplicaOptions(config, memory, clock, registry, panic, DrivePositions.none()));
   }
@@ -215,21 +215,19 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
    * @param resync true to delete the rows and log and resync them from the other replicas: see
    *     {@link ReplicaResync}
    */
-  static RaftIndex open(
-      Path path, ReplicaMembership membership, boolean resync, ReplicaOptions options)
+  static RaftIndex open(Path path, ReplicaMode mode, boolean resync, ReplicaOptions options)
       throws IOException {
-    return open(path, membership, resync, options, Optional.empty());
+    return open(path, mode, resync, options, Optional.empty());
   }
 
   /** Opens a replica of a data partition beside this replica of the root partition. */
-  RaftIndex openDataPartition(Path path, ReplicaMembership membership, boolean resync)
-      throws IOException {
-    return open(path, membership, resync, options.forDataPartition(path), Optional.of(this));
+  RaftIndex openDataPartition(Path path, ReplicaMode mode, boolean resync) throws IOException {
+    return open(path, mode, resync, options.forDataPartition(path), Optional.of(this));
   }
 
   private static RaftIndex open(
       Path path,
-      ReplicaMembership configured,
+      ReplicaMode configured,
       boolean resync,
       ReplicaOptions options,
       Optional<RaftIndex> root)
@@ -238,7 +236,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     try {
       requireGroup(path, folder, configured);
       var hardState = new HardState(folder, !resync);
-      if (!resync && !(configured instanceof ReplicaMembership.Standalone)) {
+      if (!resync && !(configured instanceof ReplicaMode.Standalone)) {
         hardState.requireLog();
       }
       hardState.check();
@@ -257,9 +255,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
             options.features().level());
         var partitions =
             root.isPresent() ? root.get().otherPartitions() : partitions(path, configured, options);
-        var membership = configured;
+        var mode = configured;
         if (root.isPresent()) {
-          membership = partitions.orElseThrow().begin(folder, rows, configured);
+          mode = partitions.orElseThrow().begin(folder, rows, configured);
           hardState.check();
         }
         long last =
@@ -268,7 +266,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
           partitions.get().complete(rows);
         }
         return startReplica(
-            new Opened(rows, hardState, last, kept), membership, partitions, options, root);
+            new Opened(rows, hardState, last, kept), mode, partitions, options, root);
       } catch (IOException | RuntimeException e) {
         configured.indexMirrors().ifPresent(IndexMirrors::end);
         options.mirrors().ifPresent(MemberMirrors::end);
@@ -286,7 +284,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   private static RaftIndex startReplica(
       Opened files,
-      ReplicaMembership membership,
+      ReplicaMode mode,
       Optional<Partitions> partitions,
       ReplicaOptions options,
       Optional<RaftIndex> root)
@@ -294,7 +292,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     var rows = files.rows;
     var folder = rows.folder();
     var hardState = files.hardState;
-    var mirrors = membership.indexMirrors();
+    var mirrors = mode.indexMirrors();
     var onlyMirrored =
         mirrors.isPresent()
             ? mirrors
@@ -302,7 +300,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
                 .begin(rows, files.last, options.limits().deviceTimeout(), options.panic())
             : Optional.<byte[]>empty();
     var guard =
-        membership instanceof ReplicaMembership.Standalone
+        mode instanceof ReplicaMode.Standalone
             ? Optional.<RevertGuard>empty()
             : Optional.of(
                 new RevertGuard(rows, hardState, files.kept, options.drives(), options.panic()));
@@ -312,7 +310,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
               rows,
               new Checkpoints(folder),
               hardState,
-              membership,
+              mode,
               partitions,
               guard,
               options.features(),
@@ -320,18 +318,18 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       stateMachine.beginMirrors(options.mirrors(), files.last);
       var replica =
           root.isPresent()
-              ? root.get().replica.startBeside(folder, membership, stateMachine)
-              : RaftReplica.start(options.limits(), folder, membership, hardState, stateMachine);
+              ? root.get().replica.startBeside(folder, mode, stateMachine)
+              : RaftReplica.start(options.limits(), folder, mode, hardState, stateMachine);
       try {
         var _ = onlyMirrored.map(entry -> replica.propose(entry).join());
         var metrics = new IndexMetrics(options.registry());
-        var role = role(membership, replica, partitions, root, metrics);
-        if (role instanceof Member member) {
-          replica.startGuard(member.peers().members(), files.last);
+        var role = role(mode, replica, partitions, root, metrics);
+        if (role instanceof Voter voter) {
+          replica.startGuard(voter.peers().voters(), files.last);
         }
         var index = new RaftIndex(options, folder, rows, replica, role, guard, metrics);
         index.isTrusted = hardState.mayVote();
-        index.start(stateMachine, membership);
+        index.start(stateMachine, mode);
         return index;
       } catch (IOException | RuntimeException e) {
         replica.close();
@@ -344,42 +342,41 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   private static Optional<Partitions> partitions(
-      Path path, ReplicaMembership member, ReplicaOptions options) throws IOException {
-    if (member instanceof ReplicaMembership.Standalone) {
+      Path path, ReplicaMode voter, ReplicaOptions options) throws IOException {
+    if (voter instanceof ReplicaMode.Standalone) {
       return Optional.empty();
     }
-    var folders = new PartitionFolders(path, member.replicaId(), options.observer());
+    var folders = new PartitionFolders(path, voter.replicaId(), options.observer());
     folders.clean();
     return Optional.of(new Partitions(folders, options.observer()));
   }
 
   private static ReplicaRole role(
-      ReplicaMembership membership,
+      ReplicaMode mode,
       RaftReplica replica,
       Optional<Partitions> partitions,
       Optional<RaftIndex> root,
       IndexMetrics metrics)
       throws IOException {
-    if (membership instanceof ReplicaMembership.Standalone(var mirrors)) {
+    if (mode instanceof ReplicaMode.Standalone(var mirrors)) {
       return new Standalone(mirrors);
     }
-    var members = IndexMembers.connect(membership.group(), membership.transport());
-    var connections = members.client().connections();
-    var queries = new QueryBatcher(members.client(), metrics);
+    var voters = IndexVoters.connect(mode.group(), mode.transport());
+    var connections = voters.client().connections();
+    var queries = new QueryBatcher(voters.client(), metrics);
     if (root.isPresent() && root.get().role instanceof RootPartition ofRoot) {
-      members.client().setServers(root.get()::peers);
+      voters.client().setServers(root.get()::peers);
       var check = replica.leaderCheck(connections, Optional.of(ofRoot.settingsPoll()));
-      return new DataPartition(new Peers(members, check, queries), root.get());
+      return new DataPartition(new Peers(voters, check, queries), root.get());
     }
     return new RootPartition(
-        new Peers(members, replica.leaderCheck(connections, Optional.empty()), queries),
+        new Peers(voters, replica.leaderCheck(connections, Optional.empty()), queries),
         partitions.orElseThrow(),
         replica.settingsPoll(connections));
   }
 
   /** Starts to serve other processes, the background work, and the data partitions. */
-  private void start(RatisStateMachine stateMachine, ReplicaMembership membership)
-      throws IOException {
+  private void start(RatisStateMachine stateMachine, ReplicaMode mode) throws IOException {
     stateMachine.setQueryHandler(this::respond);
     replica.serve(Kind.QUERY, this::respond);
     replica.serve(Kind.LOOKUPS, this::respond);
@@ -391,7 +388,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     divergence.start();
     if (role instanceof RootPartition(var _, var partitions, var _)) {
       try {
-        partitions.startAll(new IndexServer(membership, this, options));
+        partitions.startAll(new IndexServer(mode, this, options));
       } catch (IOException | RuntimeException e) {
         partitions.close();
         throw e;
@@ -400,13 +397,13 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     }
   }
 
-  private static void requireGroup(
-      Path path, IndexFolder folder, ReplicaMembership replicaMembership) throws IOException {
-    if (!(replicaMembership instanceof ReplicaMembership.Standalone)
-        && !folder.group().equals(replicaMembership.groupId())) {
+  private static void requireGroup(Path path, IndexFolder folder, ReplicaMode replicaMode)
+      throws IOException {
+    if (!(replicaMode instanceof ReplicaMode.Standalone)
+        && !folder.group().equals(replicaMode.groupId())) {
       throw new IOException(
           "index folder %s: belongs to the group %s, expected %s"
-              .formatted(path, folder.group(), replicaMembership.groupId()));
+              .formatted(path, folder.group(), replicaMode.groupId()));
     }
   }
 
@@ -427,8 +424,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   private CompletableFuture<EntryOutcome> propose(byte[] entry) {
-    return role instanceof Member member && !replica.isLeader()
-        ? member.peers().members().client().propose(entry)
+    return role instanceof Voter voter && !replica.isLeader()
+        ? voter.peers().voters().client().propose(entry)
         : replica.propose(entry);
   }
 
@@ -447,7 +444,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   private <R> R execute(Query<R> query) throws IOException {
-    if (!(role instanceof Member member)) {
+    if (!(role instanceof Voter voter)) {
       return rows.query(query);
     }
     featureGate.require(query);
@@ -459,7 +456,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
             return LeaderRetry.until(
                 () -> refusesRequests || System.nanoTime() - deadline > 0,
                 sent,
-                member.peers().queries());
+                voter.peers().queries());
           }
         };
     var answer = answerHere(query, deadline, leader);
@@ -518,7 +515,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   private <T> T asLeader(List<? extends Query<?>> queries, long deadlineNanos, Read<T> read)
       throws IOException {
     long known = role instanceof DataPartition data ? data.root().rows.applied().index() : 0;
-    var claim = member().peers().leaderCheck().begin(queries);
+    var claim = voter().peers().leaderCheck().begin(queries);
     rows.awaitApplied(claim.committedIndex(), deadlineNanos);
     T result;
     long newestOfOthers;
@@ -543,7 +540,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
               : Optional.of(responseTo(QueryFormat.decode(wrapped.query()), hasSettings)));
     }
     if (query instanceof Query.MeasurePartition measure) {
-      return typed(query, rows.query(measure).withMembers(groupMembers()));
+      return typed(query, rows.query(measure).withVoters(groupVoters()));
     }
     if (role instanceof DataPartition data && query instanceof Query.ReadAccessState access) {
       return typed(
@@ -597,7 +594,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
               own, new Response.Success<>(otherPartitions().map(Partitions::room).orElse(0L)));
       case Query.ReadReplicaAz own ->
           QueryResponseFormat.encode(
-              own, new Response.Success<>(members().configuredAz(folder.replica())));
+              own, new Response.Success<>(voters().configuredAz(folder.replica())));
       case Query.ReadReplicaClock own ->
           QueryResponseFormat.encode(
               own, new Response.Success<>(StoreClock.of(options.clock()).machine().millis()));
@@ -711,14 +708,14 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   /** Forces an election, so that the leader no longer relies on what it knew of this replica. */
   void restartElection() throws IOException {
-    members().restartElection();
+    voters().restartElection();
   }
 
   /**
-   * Lets the first of these members that is healthy and up to date lead; returns false if none is.
+   * Lets the first of these voters that is healthy and up to date lead; returns false if none is.
    */
   boolean handOver(List<String> successors) throws IOException {
-    var group = groupMembers();
+    var group = groupVoters();
     for (var id : replica.groupHealth().successors(successors)) {
       if (!id.equals(folder.replica()) && group.keepsUp(id)) {
         replica.handOver(id);
@@ -728,9 +725,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return false;
   }
 
-  /** Hands the leadership over if this replica has it, trying each other member once. */
+  /** Hands the leadership over if this replica has it, trying each other voter once. */
   void resign() {
-    var others = new ArrayList<>(new TreeSet<>(groupMembers().all()));
+    var others = new ArrayList<>(new TreeSet<>(groupVoters().all()));
     Collections.rotate(others, group().hashCode());
     for (var id : replica.groupHealth().successors(others)) {
       try {
@@ -770,16 +767,16 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     var group = IndexGroup.of(bounds().own().orElseThrow());
     var candidate = root.leader().flatMap(group::firstCandidate);
     if (candidate.orElse(folder.replica()).equals(folder.replica())) {
-      replica.standFirst(members().client().connections());
+      replica.standFirst(voters().client().connections());
     }
   }
 
   /** Returns the Raft group as this replica knows it. */
-  PartitionUse.Members groupMembers() {
-    return replica.members(bounds().own().map(Partition::replicaIds));
+  PartitionUse.Voters groupVoters() {
+    return replica.voters(bounds().own().map(Partition::replicaIds));
   }
 
-  /** Returns the members of the Raft group with their addresses. */
+  /** Returns the voters of the Raft group with their addresses. */
   List<RaftPeer> peers() {
     return replica.peers();
   }
@@ -789,13 +786,13 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   /** Returns the client that changes the Raft group. */
-  IndexMembers members() {
-    return member().peers().members();
+  IndexVoters voters() {
+    return voter().peers().voters();
   }
 
-  private Member member() {
-    if (role instanceof Member member) {
-      return member;
+  private Voter voter() {
+    if (role instanceof Voter voter) {
+      return voter;
     }
     throw new IllegalStateException("a standalone replica has no group");
   }
@@ -819,7 +816,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
    */
   void awaitCaughtUp() throws IOException {
     long now = System.nanoTime();
-    rows.awaitApplied(members().commitNoOp(), now + options.limits().submitTimeout().toNanos());
+    rows.awaitApplied(voters().commitNoOp(), now + options.limits().submitTimeout().toNanos());
   }
 
   @Override
@@ -839,7 +836,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   /** Shrinks the replica's files as far as possible. */
   private void shrink(long spareBytes) throws IOException {
-    if (role instanceof Member && spareBytes < GroupHealth.MIN_FREE_BYTES / 2) {
+    if (role instanceof Voter && spareBytes < GroupHealth.MIN_FREE_BYTES / 2) {
       // A failed flush would restart the member, while the replica can wait for room.
       return;
     }
@@ -976,8 +973,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     batcher.close();
     replica.stopMonitoring();
     guard.ifPresent(RevertGuard::stop);
-    if (role instanceof Member member) {
-      member.peers().members().close();
+    if (role instanceof Voter voter) {
+      voter.peers().voters().close();
     }
     // A failed device must not keep the other parts open.
     try {

@@ -23,10 +23,10 @@ import ninebark.metadata.PartitionUse;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
-import ninebark.metadata.raft.GroupMembers;
+import ninebark.metadata.raft.GroupVoters;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.IndexPeer;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.client.LeaderRouter;
 import ninebark.metadata.raft.health.FollowerLag;
 import ninebark.metadata.raft.health.GroupHealth;
@@ -184,40 +184,40 @@ final class RaftReplica implements AutoCloseable {
   }
 
   /**
-   * Starts the replica. When this returns, a standalone replica is ready; a member of a group may
+   * Starts the replica. When this returns, a standalone replica is ready; a voter of a group may
    * still wait for a leader.
    */
   static RaftReplica start(
       IndexLimits config,
       IndexFolder folder,
-      ReplicaMembership replicaMembership,
+      ReplicaMode replicaMode,
       HardState hardState,
       RatisStateMachine stateMachine)
       throws IOException {
     Files.createDirectories(folder.log());
     var groupId = RaftGroupId.valueOf(folder.group());
     var properties = properties(config, folder);
-    var peerId = RaftPeerId.valueOf(replicaMembership.replicaId());
+    var peerId = RaftPeerId.valueOf(replicaMode.replicaId());
     var service = new ReplicaService();
     var health = new HealthMonitor(folder);
     var groups = new HostedGroups(health);
     stateMachine.addTo(groups, groupId);
     RaftGroup group;
     Parameters parameters;
-    switch (replicaMembership) {
-      case ReplicaMembership.Standalone _ -> {
+    switch (replicaMode) {
+      case ReplicaMode.Standalone _ -> {
         configureStandalone(properties);
         var peer = RaftPeer.newBuilder().setId(peerId).setAddress("no-network:0").build();
         group = RaftGroup.valueOf(groupId, peer);
         parameters = new Parameters();
       }
-      case ReplicaMembership.InitialMember(var founders, var self, var transport) -> {
+      case ReplicaMode.InitialVoter(var founders, var self, var transport) -> {
         transport.check(founders.peers());
         configureNetwork(properties, founders.peer(self));
         group = founders.raftGroup();
         parameters = parameters(transport, groups, service);
       }
-      case ReplicaMembership.JoiningMember(var known, var self, var transport) -> {
+      case ReplicaMode.JoiningVoter(var known, var self, var transport) -> {
         transport.check(known.peers());
         configureNetwork(properties, known.peer(self));
         group = RaftGroup.valueOf(groupId);
@@ -236,7 +236,7 @@ final class RaftReplica implements AutoCloseable {
             .setParameters(parameters)
             .build();
     try {
-      if (!(replicaMembership instanceof ReplicaMembership.Standalone)) {
+      if (!(replicaMode instanceof ReplicaMode.Standalone)) {
 
         // A leader reads this again, to retry requests that were lost.
         RaftServerConfigKeys.Rpc.setRequestTimeout(
@@ -257,7 +257,7 @@ final class RaftReplica implements AutoCloseable {
               division,
               service);
       replica.serveOthers();
-      if (replicaMembership instanceof ReplicaMembership.Standalone) {
+      if (replicaMode instanceof ReplicaMode.Standalone) {
         replica.awaitLeadership();
       }
       syncNew(folder);
@@ -292,13 +292,12 @@ final class RaftReplica implements AutoCloseable {
   }
 
   /** Starts a replica of another partition in the same Ratis server. */
-  RaftReplica startBeside(
-      IndexFolder folder, ReplicaMembership membership, RatisStateMachine stateMachine)
+  RaftReplica startBeside(IndexFolder folder, ReplicaMode mode, RatisStateMachine stateMachine)
       throws IOException {
     Files.createDirectories(folder.log());
-    var id = RaftGroupId.valueOf(membership.groupId());
+    var id = RaftGroupId.valueOf(mode.groupId());
     var group =
-        membership instanceof ReplicaMembership.InitialMember(var founders, var _, var _)
+        mode instanceof ReplicaMode.InitialVoter(var founders, var _, var _)
             ? founders.raftGroup()
             : RaftGroup.valueOf(id);
     stateMachine.addTo(groups, id);
@@ -399,7 +398,7 @@ final class RaftReplica implements AutoCloseable {
     // default it would wait ten seconds for another leader.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         properties, millis(2 * ELECTION_TIMEOUT_MAX.toMillis()));
-    // Members change one at a time, so a majority of the old members includes members of the new
+    // Voters change one at a time, so a majority of the old voters includes voters of the new
     // group.
     RaftServerConfigKeys.LeaderElection.setMemberMajorityAdd(properties, false);
     RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, true);
@@ -540,7 +539,7 @@ final class RaftReplica implements AutoCloseable {
    *
    * @param wanted ids of the replicas that it should have; empty for any
    */
-  PartitionUse.Members members(Optional<Set<String>> wanted) {
+  PartitionUse.Voters voters(Optional<Set<String>> wanted) {
     var configuration = division.getRaftConf();
     var all = new HashSet<String>();
     configuration.getCurrentPeers().forEach(peer -> all.add(peer.getId().toString()));
@@ -551,11 +550,11 @@ final class RaftReplica implements AutoCloseable {
     configuration.getPreviousPeers().forEach(peer -> all.add(peer.getId().toString()));
     var responsive = new HashSet<>(Set.of(division.getId().toString()));
     for (var each : division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList()) {
-      if (each.getLastRpcElapsedTimeMs() < IndexMembers.MAX_SILENCE.toMillis()) {
+      if (each.getLastRpcElapsedTimeMs() < IndexVoters.MAX_SILENCE.toMillis()) {
         responsive.add(RaftPeerId.valueOf(each.getId().getId()).toString());
       }
     }
-    return new PartitionUse.Members(
+    return new PartitionUse.Voters(
         leader().orElse(""), all, responsive, lagging(responsive), isSettled);
   }
 
@@ -569,7 +568,7 @@ final class RaftReplica implements AutoCloseable {
     return lag.observe(commitIndexes);
   }
 
-  /** Returns the members of the group with their addresses. */
+  /** Returns the voters of the group with their addresses. */
   List<RaftPeer> peers() {
     return List.copyOf(division.getRaftConf().getCurrentPeers());
   }
@@ -631,15 +630,15 @@ final class RaftReplica implements AutoCloseable {
                         () -> stateMachine.guard().respond(body), Thread::startVirtualThread));
   }
 
-  /** Begins to serve the other members; see {@code RevertGuard.start}. */
-  void startGuard(IndexMembers members, long lastIndex) throws IOException {
-    stateMachine.guard().start(division, members, lastIndex);
+  /** Begins to serve the other voters; see {@code RevertGuard.start}. */
+  void startGuard(IndexVoters voters, long lastIndex) throws IOException {
+    stateMachine.guard().start(division, voters, lastIndex);
     groups.serve(division.getMemberId().getGroupId());
-    var connections = members.client().connections();
+    var connections = voters.client().connections();
     serve(
         Kind.FORWARD,
         request ->
-            GroupMembers.leaderOf(division)
+            GroupVoters.leaderOf(division)
                 .map(leader -> LeaderRouter.forward(connections, leader.getAddress(), request))
                 .orElseGet(() -> CompletableFuture.failedFuture(LeaderCheck.notLeader(division))));
     health.add(division.getMemberId().getGroupId().getUuid(), new Succession(division, groups));
@@ -665,7 +664,7 @@ final class RaftReplica implements AutoCloseable {
     }
   }
 
-  /** Lets another member lead instead of this replica. */
+  /** Lets another voter lead instead of this replica. */
   void handOver(String successor) throws IOException {
     var reply =
         server.transferLeadership(

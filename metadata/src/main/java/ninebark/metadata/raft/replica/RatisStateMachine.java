@@ -81,8 +81,8 @@ final class RatisStateMachine extends BaseStateMachine {
       query -> CompletableFuture.failedFuture(new IOException("the replica is starting"));
 
   /**
-   * @param membership a standalone replica needs no checkpoints; its mirrors must have an entry
-   *     before it is applied
+   * @param mode a standalone replica needs no checkpoints; its mirrors must have an entry before it
+   *     is applied
    * @param partitions creates those that are split from this partition
    * @param guard present in a group
    */
@@ -90,7 +90,7 @@ final class RatisStateMachine extends BaseStateMachine {
       ReplicaRows rows,
       Checkpoints checkpoints,
       HardState hardState,
-      ReplicaMembership membership,
+      ReplicaMode mode,
       Optional<Partitions> partitions,
       Optional<RevertGuard> guard,
       Features features,
@@ -101,8 +101,8 @@ final class RatisStateMachine extends BaseStateMachine {
     this.rows = rows;
     this.checkpoints = checkpoints;
     this.hardState = hardState;
-    this.isStandalone = membership instanceof ReplicaMembership.Standalone;
-    this.mirrors = membership.indexMirrors();
+    this.isStandalone = mode instanceof ReplicaMode.Standalone;
+    this.mirrors = mode.indexMirrors();
     this.panic = panic.andThen(_ -> onFailed.run());
   }
 
@@ -173,7 +173,7 @@ final class RatisStateMachine extends BaseStateMachine {
     setLastAppliedTermIndex(termIndex(rows.applied()));
   }
 
-  /** Returns the guard of a member of a group. */
+  /** Returns the guard of a voter of a group. */
   RevertGuard guard() {
     return guard.orElseThrow();
   }
@@ -188,7 +188,7 @@ final class RatisStateMachine extends BaseStateMachine {
   /** Writes the changes of an entry; returns true if it split this partition. */
   private boolean writeRows(LogEntryProto entry, List<Command<?>> commands, Draft changes)
       throws IOException {
-    // A standalone replica may become a member, whose log another member applies from its start.
+    // A standalone replica may become a voter, whose log another voter applies from its start.
     rows.digest().add(entry.getIndex(), changes);
     if (guard.isPresent()) {
       guard.get().history().add(LogHistory.EntryId.of(entry), commands, changes);
@@ -234,10 +234,10 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   /** Passes all further entries to the mirrors of a member, whose log ends at this index. */
-  void beginMirrors(Optional<MemberMirrors> ofMember, long lastIndex) throws IOException {
-    memberMirrors = ofMember;
-    if (ofMember.isPresent()) {
-      ofMember.get().begin(rows, lastIndex);
+  void beginMirrors(Optional<MemberMirrors> ofVoter, long lastIndex) throws IOException {
+    memberMirrors = ofVoter;
+    if (ofVoter.isPresent()) {
+      ofVoter.get().begin(rows, lastIndex);
     }
   }
 
@@ -317,23 +317,23 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Makes sure that Ratis has stored the members, because it only logs a failed write. Once their
-   * entry is flushed or purged, a restart would otherwise use older members and a wrong majority.
+   * Makes sure that Ratis has stored the voters, because it only logs a failed write. Once their
+   * entry is flushed or purged, a restart would otherwise use older voters and a wrong majority.
    */
   @Override
-  public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
+  public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto voters) {
     if (isStandalone) {
       return;
     }
     var file = rows.folder().segments().resolve("raft-meta.conf");
     try {
       var stored = LogEntryProto.parseFrom(Files.readAllBytes(file));
-      if (stored.getIndex() != index || !stored.getConfigurationEntry().equals(members)) {
+      if (stored.getIndex() != index || !stored.getConfigurationEntry().equals(voters)) {
         throw new IOException(file + ": its write has failed; the log has the reason");
       }
       Folders.sync(file.getParent());
     } catch (IOException e) {
-      var failure = new IllegalStateException("cannot store the members of the index", e);
+      var failure = new IllegalStateException("cannot store the voters of the index", e);
       panic.accept(failure);
       throw failure;
     }

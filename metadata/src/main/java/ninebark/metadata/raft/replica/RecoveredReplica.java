@@ -24,12 +24,11 @@ public final class RecoveredReplica {
    *
    * @param now in milliseconds, the first term of a group: elections are much slower than that
    */
-  public static void create(
-      Path path, ReplicaMembership membership, Path rows, RocksMemory memory, Instant now)
+  public static void create(Path path, ReplicaMode mode, Path rows, RocksMemory memory, Instant now)
       throws IOException {
-    RestoredIndex.create(path, membership.replicaId(), membership.groupId(), rows, memory);
-    if (!(membership instanceof ReplicaMembership.Standalone)) {
-      try (var folder = IndexFolder.open(path, membership.replicaId(), membership.groupId())) {
+    RestoredIndex.create(path, mode.replicaId(), mode.groupId(), rows, memory);
+    if (!(mode instanceof ReplicaMode.Standalone)) {
+      try (var folder = IndexFolder.open(path, mode.replicaId(), mode.groupId())) {
         HardState.begin(folder, now.toEpochMilli());
       }
     }

@@ -2,7 +2,7 @@ package ninebark.metadata.raft.replica;
 
 import java.util.Optional;
 import ninebark.metadata.mirror.IndexMirrors;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.client.QueryBatcher;
 
 /** The role of a running {@link RaftIndex}, with the parts that only this role has. */
@@ -10,8 +10,8 @@ sealed interface ReplicaRole {
   /** The only replica of an index, without a network. */
   record Standalone(Optional<IndexMirrors> mirrors) implements ReplicaRole {}
 
-  /** A member of a Raft group. */
-  sealed interface Member extends ReplicaRole {
+  /** A voter of a Raft group. */
+  sealed interface Voter extends ReplicaRole {
     Peers peers();
   }
 
@@ -22,15 +22,15 @@ sealed interface ReplicaRole {
    * @param settingsPoll asks the root partition's replicas; shared by all partitions of this server
    */
   record RootPartition(Peers peers, Partitions partitions, MajorityPoll settingsPoll)
-      implements Member {}
+      implements Voter {}
 
   /**
    * A replica of a partition that a split created.
    *
    * @param root this server's replica of the root partition
    */
-  record DataPartition(Peers peers, RaftIndex root) implements Member {}
+  record DataPartition(Peers peers, RaftIndex root) implements Voter {}
 
-  /** The clients with which a member reaches the other replicas of its group. */
-  record Peers(IndexMembers members, LeaderCheck leaderCheck, QueryBatcher queries) {}
+  /** The clients with which a voter reaches the other replicas of its group. */
+  record Peers(IndexVoters voters, LeaderCheck leaderCheck, QueryBatcher queries) {}
 }

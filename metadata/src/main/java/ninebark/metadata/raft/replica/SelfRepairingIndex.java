@@ -24,7 +24,7 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.revert.CommitFile;
 import ninebark.metadata.raft.revert.DrivePositions;
 import ninebark.metadata.raft.revert.KeptReplicas;
@@ -91,16 +91,16 @@ public final class SelfRepairingIndex
     RESYNCING
   }
 
-  private record Opening(Path path, ReplicaMembership replicaMembership, ReplicaOptions options) {
+  private record Opening(Path path, ReplicaMode replicaMode, ReplicaOptions options) {
     RaftIndex open(boolean resync) throws IOException {
-      return RaftIndex.open(path, replicaMembership, resync, options);
+      return RaftIndex.open(path, replicaMode, resync, options);
     }
 
     /** Marks the replica for a resync, which keeps its files if the others lack its entries. */
     void beginResync() throws IOException {
-      try (var members = members(replicaMembership)) {
-        if (LogComparison.isLost(CommitFile.read(path), members, replicaMembership.replicaId())) {
-          new KeptReplicas(path).begin(replicaMembership.groupId());
+      try (var voters = voters(replicaMode)) {
+        if (LogComparison.isLost(CommitFile.read(path), voters, replicaMode.replicaId())) {
+          new KeptReplicas(path).begin(replicaMode.groupId());
         }
       }
       ReplicaResync.begin(path);
@@ -119,27 +119,26 @@ public final class SelfRepairingIndex
   }
 
   /**
-   * Opens the replica as {@link RaftIndex#open} does. A damaged member of a group is resynced.
+   * Opens the replica as {@link RaftIndex#open} does. A damaged voter of a group is resynced.
    *
    * @throws DamagedIndexException if it is damaged and no other replicas have the lost data
    */
   public static SelfRepairingIndex open(
       Path path,
-      ReplicaMembership replicaMembership,
+      ReplicaMode replicaMode,
       IndexLimits config,
       RocksMemory memory,
       InstantSource clock,
       MeterRegistry registry,
       Consumer<Throwable> panic)
       throws IOException {
-    return open(
-        path, replicaMembership, config, memory, clock, registry, panic, DrivePositions.none());
+    return open(path, replicaMode, config, memory, clock, registry, panic, DrivePositions.none());
   }
 
   /** Opens the replica of a process that also has disks. */
   public static SelfRepairingIndex open(
       Path path,
-      ReplicaMembership replicaMembership,
+      ReplicaMode replicaMode,
       IndexLimits config,
       RocksMemory memory,
       InstantSource clock,
@@ -148,13 +147,13 @@ public final class SelfRepairingIndex
       DrivePositions drives)
       throws IOException {
     return open(
-        path, replicaMembership, config, memory, clock, registry, panic, drives, Optional.empty());
+        path, replicaMode, config, memory, clock, registry, panic, drives, Optional.empty());
   }
 
   /** Opens the replica of a member whose disks can also hold mirrors. */
   public static SelfRepairingIndex open(
       Path path,
-      ReplicaMembership replicaMembership,
+      ReplicaMode replicaMode,
       IndexLimits config,
       RocksMemory memory,
       InstantSource clock,
@@ -165,17 +164,17 @@ public final class SelfRepairingIndex
       throws IOException {
     Consumer<Throwable> recordingPanic =
         failure -> {
-          recordDamage(path, replicaMembership, failure);
+          recordDamage(path, replicaMode, failure);
           panic.accept(failure);
         };
     var opening =
         new Opening(
             path,
-            replicaMembership,
+            replicaMode,
             new ReplicaOptions(config, memory, clock, registry, recordingPanic, drives)
                 .with(mirrors));
     var index = new SelfRepairingIndex(opening, panic);
-    if (!(replicaMembership instanceof ReplicaMembership.Standalone)) {
+    if (!(replicaMode instanceof ReplicaMode.Standalone)) {
       index.repairLoop.start();
     }
     return index;
@@ -185,11 +184,10 @@ public final class SelfRepairingIndex
    * Marks the replica for a resync, or for a restoration from its mirror, if damage ends the
    * process, because the same damage would end it again.
    */
-  private static void recordDamage(
-      Path path, ReplicaMembership replicaMembership, Throwable failure) {
+  private static void recordDamage(Path path, ReplicaMode replicaMode, Throwable failure) {
     if (isDamage(failure)) {
       try {
-        if (!(replicaMembership instanceof ReplicaMembership.Standalone(var mirrors))) {
+        if (!(replicaMode instanceof ReplicaMode.Standalone(var mirrors))) {
           ReplicaResync.begin(path);
         } else if (mirrors.isPresent()) {
           mirrors.get().replaceReplica();
@@ -210,21 +208,21 @@ public final class SelfRepairingIndex
   }
 
   private static RaftIndex openReplica(Opening opening) throws IOException {
-    if (opening.replicaMembership instanceof ReplicaMembership.JoiningMember joining
+    if (opening.replicaMode instanceof ReplicaMode.JoiningVoter joining
         && !IndexFolder.hasLog(opening.path)) {
       var standing = awaitStanding(joining);
       try (var folder = IndexFolder.open(opening.path, joining.self(), joining.groupId())) {
         ReplicaResync.join(folder, standing);
       }
     }
-    if (!(opening.replicaMembership instanceof ReplicaMembership.Standalone)) {
+    if (!(opening.replicaMode instanceof ReplicaMode.Standalone)) {
       opening.options.drives().load(Files.createDirectories(opening.path));
     }
     if (!ReplicaResync.isPending(opening.path)) {
       try {
         return opening.open(false);
       } catch (IOException failure) {
-        var mirrors = opening.replicaMembership.indexMirrors();
+        var mirrors = opening.replicaMode.indexMirrors();
         if (isDamage(failure) && mirrors.filter(IndexMirrors::hasMirrors).isPresent()) {
           mirrors.get().restore(Failures.describe(failure));
           return opening.open(false);
@@ -232,7 +230,7 @@ public final class SelfRepairingIndex
         if (!(failure instanceof DamagedIndexException damage)) {
           throw failure;
         }
-        if (opening.replicaMembership instanceof ReplicaMembership.Standalone) {
+        if (opening.replicaMode instanceof ReplicaMode.Standalone) {
           throw withAdvice(opening.path, damage);
         }
         LOG.error("this replica of the index is damaged", damage);
@@ -245,13 +243,13 @@ public final class SelfRepairingIndex
     return opening.open(true);
   }
 
-  private static IndexMembers.Standing awaitStanding(ReplicaMembership.JoiningMember joining)
+  private static IndexVoters.Standing awaitStanding(ReplicaMode.JoiningVoter joining)
       throws IOException {
     var deadline = Deadline.after(OTHERS_TIMEOUT);
-    try (var members = members(joining)) {
+    try (var voters = voters(joining)) {
       while (true) {
         try {
-          return members.standing(joining.self());
+          return voters.standing(joining.self());
         } catch (IOException failure) {
           if (deadline.left().isZero()) {
             throw new IOException(
@@ -281,7 +279,7 @@ public final class SelfRepairingIndex
     long deadline = System.nanoTime() + OTHERS_TIMEOUT.toNanos();
     while (true) {
       try {
-        requireHealthyMajority(opening.replicaMembership);
+        requireHealthyMajority(opening.replicaMode);
         opening.beginResync();
         return;
       } catch (IOException failure) {
@@ -312,22 +310,22 @@ public final class SelfRepairingIndex
    * remembers how far each replica was, even if that replica has deleted its files since. So each
    * one is queried itself.
    */
-  static void requireHealthyMajority(ReplicaMembership replicaMembership) throws IOException {
-    try (var members = members(replicaMembership)) {
-      requireHealthyMajority(members, replicaMembership.replicaId());
+  static void requireHealthyMajority(ReplicaMode replicaMode) throws IOException {
+    try (var voters = voters(replicaMode)) {
+      requireHealthyMajority(voters, replicaMode.replicaId());
     }
   }
 
-  static void requireHealthyMajority(IndexMembers members, String self) throws IOException {
-    var all = members.list();
-    long committed = all.stream().mapToLong(IndexMembers.Member::committedIndex).max().orElse(-1);
+  static void requireHealthyMajority(IndexVoters voters, String self) throws IOException {
+    var all = voters.list();
+    long committed = all.stream().mapToLong(IndexVoters.Voter::committedIndex).max().orElse(-1);
     var healthy =
         all.stream()
-            .filter(member -> !member.id().equals(self))
-            .filter(member -> member.committedIndex() >= committed - MAX_LAG_ENTRIES)
-            .filter(member -> member.sinceLastResponse().compareTo(MAX_SILENCE) < 0)
-            .map(IndexMembers.Member::id)
-            .filter(id -> isHealthy(members, id))
+            .filter(voter -> !voter.id().equals(self))
+            .filter(voter -> voter.committedIndex() >= committed - MAX_LAG_ENTRIES)
+            .filter(voter -> voter.sinceLastResponse().compareTo(MAX_SILENCE) < 0)
+            .map(IndexVoters.Voter::id)
+            .filter(id -> isHealthy(voters, id))
             .toList();
     if (healthy.size() <= all.size() / 2) {
       throw new IOException(
@@ -335,9 +333,9 @@ public final class SelfRepairingIndex
     }
   }
 
-  private static boolean isHealthy(IndexMembers members, String replica) {
+  private static boolean isHealthy(IndexVoters voters, String replica) {
     try {
-      var _ = members.client().queryReplica(replica, new Query.ReadReplicaFeatureLevel());
+      var _ = voters.client().queryReplica(replica, new Query.ReadReplicaFeatureLevel());
       return true;
     } catch (IOException no) {
       LOG.debug("replica {} of the index is not healthy", replica, no);
@@ -345,8 +343,8 @@ public final class SelfRepairingIndex
     }
   }
 
-  private static IndexMembers members(ReplicaMembership replicaMembership) throws IOException {
-    return IndexMembers.connect(replicaMembership.group(), replicaMembership.transport());
+  private static IndexVoters voters(ReplicaMode replicaMode) throws IOException {
+    return IndexVoters.connect(replicaMode.group(), replicaMode.transport());
   }
 
   private Duration run() throws IOException {
@@ -363,7 +361,7 @@ public final class SelfRepairingIndex
     }
     if (state == State.DAMAGED) {
       try {
-        requireHealthyMajority(opening.replicaMembership);
+        requireHealthyMajority(opening.replicaMode);
       } catch (IOException failure) {
         LOG.error(
             "index replica in {}: damaged. It keeps its files until a majority of healthy replicas"
@@ -377,7 +375,7 @@ public final class SelfRepairingIndex
       state = State.EMPTIED;
     }
     // Only this thread replaces the replica.
-    replica.kept().report(replica, opening.replicaMembership.replicaId(), opening.options.clock());
+    replica.kept().report(replica, opening.replicaMode.replicaId(), opening.options.clock());
     if (state == State.EMPTIED) {
       replica.restartElection();
       state = State.RESYNCING;
@@ -601,7 +599,7 @@ public final class SelfRepairingIndex
           if (again.damage().isEmpty()) {
             return again;
           }
-          if (opening.replicaMembership instanceof ReplicaMembership.Standalone(var mirrors)) {
+          if (opening.replicaMode instanceof ReplicaMode.Standalone(var mirrors)) {
             if (mirrors.isPresent()) {
               mirrors.get().replaceReplica();
             }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import ninebark.metadata.raft.GroupMembers;
+import ninebark.metadata.raft.GroupVoters;
 import ninebark.metadata.rows.EntryFormat;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -16,7 +16,7 @@ import org.apache.ratis.server.protocol.TermIndex;
  *
  * <p>The servers of the other partitions have replicas of the root partition, too. A leader there
  * asks a majority of them for its newest change, while it asks whether it still leads. A committed
- * change is in the log of at least one member of each majority. So if the leader's own replica has
+ * change is in the log of at least one voter of each majority. So if the leader's own replica has
  * applied the newest one, its rows have all settings that were acknowledged before.
  *
  * <p>Threads: safe.
@@ -36,12 +36,12 @@ final class SettingsLog {
     /** Returns the term and index of an entry; empty if the log does not have it (any more). */
     Optional<TermIndex> find(long index);
 
-    /** Returns true if an entry may change settings, or the members of the group. */
+    /** Returns true if an entry may change settings, or the voters of the group. */
     boolean mayChangeSettings(long index) throws IOException;
   }
 
   private final Entries log;
-  private final Supplier<GroupMembers> members;
+  private final Supplier<GroupVoters> voters;
   private final boolean isComplete;
 
   /** The last entry that was inspected. */
@@ -52,15 +52,15 @@ final class SettingsLog {
   /**
    * @param isComplete false while the replica is re-synced, and lacks entries that it had before
    */
-  SettingsLog(Entries log, Supplier<GroupMembers> members, boolean isComplete) {
+  SettingsLog(Entries log, Supplier<GroupVoters> voters, boolean isComplete) {
     this.log = log;
-    this.members = members;
+    this.voters = voters;
     this.isComplete = isComplete;
   }
 
   static SettingsLog of(RaftServer.Division first, boolean isComplete) {
     return new SettingsLog(
-        new RatisEntries(first), () -> GroupMembers.of(first.getRaftConf()), isComplete);
+        new RatisEntries(first), () -> GroupVoters.of(first.getRaftConf()), isComplete);
   }
 
   private record RatisEntries(RaftServer.Division first) implements Entries {
@@ -85,14 +85,14 @@ final class SettingsLog {
     }
   }
 
-  /** Returns true if the root partition's group has these members. */
-  boolean hasMembers(GroupMembers others) {
-    return members.get().equals(others);
+  /** Returns true if the root partition's group has these voters. */
+  boolean hasVoters(GroupVoters others) {
+    return voters.get().equals(others);
   }
 
   /** Returns true if these replicas are a majority of the root partition's group. */
   boolean isMajority(Set<RaftPeerId> replicas) {
-    return members.get().isMajority(replicas);
+    return voters.get().isMajority(replicas);
   }
 
   /**
@@ -100,7 +100,7 @@ final class SettingsLog {
    * asked.
    *
    * @param appliedIndex the last entry that this server had applied before
-   * @param newestOfOthers the newest change that the other members of the majority have
+   * @param newestOfOthers the newest change that the other voters of the majority have
    */
   boolean isCurrent(long appliedIndex, long newestOfOthers) {
     return Math.max(newestOfOthers, newestChange()) <= appliedIndex;

@@ -39,7 +39,7 @@ public final class CommitFile implements AutoCloseable {
       new RecordRow<>("progress", 'p', RecordCodec.of(Progress.class));
 
   /**
-   * @param commitIndexes the highest commit index that each member has reported, by its id
+   * @param commitIndexes the highest commit index that each voter has reported, by its id
    * @param isReverted true from the discovery that this replica lost entries until it has caught up
    */
   record Progress(Map<String, Long> commitIndexes, boolean isReverted) {}

@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.storage.LogHistory.Commit;
 import ninebark.metadata.raft.transport.ReplicaService.Kind;
 import ninebark.metadata.rocks.AppliedPosition;
@@ -16,7 +16,7 @@ import ninebark.storagenode.record.RecordCodec;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The request with which a replica compares its log with that of another member.
+ * The request with which a replica compares its log with that of another voter.
  *
  * <p>It is the body of a request for the term. Release 0.2.0 ignores that body and returns its
  * usual response, so an upgrade needs no negotiation. Request and response are {@link RecordRow}s.
@@ -39,7 +39,7 @@ public record LogComparison(String sender, Optional<Commit> commit, Optional<Lon
    * @param leaderTerm present if it led throughout the comparison
    * @param isComplete false if it may lack entries that it has acknowledged
    * @param senderIndex the highest commit index of the sender that it has seen
-   * @param members the addresses of the members that its log names, by their ids
+   * @param voters the addresses of the voters that its log names, by their ids
    */
   record Result(
       boolean lacksCommit,
@@ -48,7 +48,7 @@ public record LogComparison(String sender, Optional<Commit> commit, Optional<Lon
       boolean isComplete,
       Optional<Long> senderIndex,
       long term,
-      Map<String, String> members) {
+      Map<String, String> voters) {
     byte[] encode() {
       return RESULT.encode(KEY, this);
     }
@@ -67,10 +67,10 @@ public record LogComparison(String sender, Optional<Commit> commit, Optional<Lon
   }
 
   /** Sends the request. The result is empty if the receiver runs release 0.2.0. */
-  Optional<Result> send(IndexMembers members, String address) throws IOException {
+  Optional<Result> send(IndexVoters voters, String address) throws IOException {
     try {
       var response =
-          members
+          voters
               .client()
               .connections()
               .request(address, Kind.TERM, REQUEST.encode(KEY, this))
@@ -90,15 +90,14 @@ public record LogComparison(String sender, Optional<Commit> commit, Optional<Lon
    * Returns true if the group continues without a committed entry. The group first commits a
    * further entry, because a leader without a majority may itself be the outdated replica.
    */
-  public static boolean isLost(Optional<Commit> commit, IndexMembers members, String self)
+  public static boolean isLost(Optional<Commit> commit, IndexVoters voters, String self)
       throws IOException {
     if (commit.isEmpty()) {
       return false;
     }
-    long term = members.standing(self).term();
-    for (var leader : members.list().stream().filter(IndexMembers.Member::isLeader).toList()) {
-      var result =
-          new LogComparison(self, commit, Optional.empty()).send(members, leader.address());
+    long term = voters.standing(self).term();
+    for (var leader : voters.list().stream().filter(IndexVoters.Voter::isLeader).toList()) {
+      var result = new LogComparison(self, commit, Optional.empty()).send(voters, leader.address());
       if (result.isEmpty() || result.get().leadsSince(term)) {
         return result.filter(Result::lacksCommit).isPresent();
       }

@@ -14,7 +14,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * Records the entries that a member of a group applies: in its {@link LogHistory}, its {@link
+ * Records the entries that a voter of a group applies: in its {@link LogHistory}, its {@link
  * CommitFile} and its {@link DrivePositions}.
  *
  * <p>Threads: only the thread on which Ratis applies entries may call {@link #add}. Any thread may

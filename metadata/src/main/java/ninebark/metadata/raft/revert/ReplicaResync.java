@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.storage.ReplicaRows;
 import ninebark.metadata.ratis.HardState;
 import ninebark.storagenode.file.Folders;
@@ -25,12 +25,12 @@ import org.apache.ratis.server.protocol.TermIndex;
  * the group committed after the resync began.
  *
  * <p>A replica without files cannot know whether it had some. So it asks the group before it
- * starts, see {@link #join}. If it is no member then, it may vote for some candidates before it has
+ * starts, see {@link #join}. If it is no voter then, it may vote for some candidates before it has
  * caught up, see {@link #isNewcomerTo}.
  *
  * <pre>
  * joined    text: "ninebark-joined 1", "index N", crc32c: the folder was empty at this log index
- * newcomer  text: "ninebark-newcomer 1", "term N", "index N", crc32c: the replica was no member at
+ * newcomer  text: "ninebark-newcomer 1", "term N", "index N", crc32c: the replica was no voter at
  *           this position, and has lost no entry since. It is optional, and 0.1.0 ignores it
  * resync    text: "ninebark-resync 1", crc32c: exists from the decision to resync until the end
  * </pre>
@@ -75,19 +75,19 @@ public final class ReplicaResync {
   }
 
   /**
-   * Prepares the folder of a replica that has no log. It is resynced if it is a member, because the
+   * Prepares the folder of a replica that has no log. It is resynced if it is a voter, because the
    * group may count on what an earlier replica with its id has acknowledged.
    *
    * @param standing read after any earlier replica with this id had ended
    */
-  public static void join(IndexFolder folder, IndexMembers.Standing standing) throws IOException {
-    if (standing.isMember() || isPending(folder.path())) {
+  public static void join(IndexFolder folder, IndexVoters.Standing standing) throws IOException {
+    if (standing.isVoter() || isPending(folder.path())) {
       begin(folder.path());
       HardState.restoreIfMissing(folder, standing.term());
     }
     ChecksummedText.write(
         joined(folder), "ninebark-joined %d\nindex %d\n".formatted(VERSION, standing.logIndex()));
-    if (!standing.isMember()) {
+    if (!standing.isVoter()) {
       ChecksummedText.write(
           newcomer(folder.path()),
           "ninebark-newcomer %d\nterm %d\nindex %d\n"
@@ -99,7 +99,7 @@ public final class ReplicaResync {
   }
 
   /**
-   * Returns true if this replica joined as a new member, and a candidate's log has all that was
+   * Returns true if this replica joined as a new voter, and a candidate's log has all that was
    * committed before. The candidate then lacks nothing that an earlier replica with this id has
    * acknowledged, so it does not matter what that replica knew.
    */
@@ -115,7 +115,7 @@ public final class ReplicaResync {
     }
   }
 
-  /** Returns the index at which this replica joined as a new member; -1 if it did not. */
+  /** Returns the index at which this replica joined as a new voter; -1 if it did not. */
   static long joinIndex(IndexFolder folder) throws IOException {
     try {
       return Long.parseLong(

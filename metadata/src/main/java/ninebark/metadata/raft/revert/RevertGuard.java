@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.revert.CommitFile.Progress;
 import ninebark.metadata.raft.revert.LogComparison.Result;
 import ninebark.metadata.raft.storage.ReplicaRows;
@@ -41,16 +41,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Protects a group from members that were reverted to a snapshot, or cloned. Raft assumes that a
- * member never forgets an entry, so this class adds two rules. Both only refuse requests, which
- * Raft tolerates like lost messages.
+ * Protects a group from voters that were reverted to a snapshot, or cloned. Raft assumes that a
+ * voter never forgets an entry, so this class adds two rules. Both only refuse requests, which Raft
+ * tolerates like lost messages.
  *
  * <p><b>A reverted replica does not count in elections.</b> A replica is <em>reverted</em> if its
- * log ends before an index that it once knew to be committed. The other members and its machine's
+ * log ends before an index that it once knew to be committed. The other voters and its machine's
  * drives remember that index. It gets no votes until its log has reached the {@link VoteFloor}, and
  * it votes only for candidates that have, in terms in which it cannot have voted before.
  *
- * <p><b>A replica neither elects nor follows a member that lacks its last committed entry.</b> So
+ * <p><b>A replica neither elects nor follows a voter that lacks its last committed entry.</b> So
  * Ratis never gets to truncate that entry, or to replace it by a snapshot. If a majority continues
  * without the entry, the replica has <em>diverged</em>, and its files become one of the {@link
  * KeptReplicas}.
@@ -80,7 +80,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
   /** Both are set before {@link #started} opens. */
   private RaftServer.Division replica;
 
-  private IndexMembers members;
+  private IndexVoters voters;
 
   private volatile Optional<Admitted> admitted = Optional.empty();
   private volatile Optional<Leadership> refused = Optional.empty();
@@ -127,10 +127,10 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
    *
    * @param lastIndex the end of the log before Ratis started
    */
-  public void start(RaftServer.Division running, IndexMembers others, long lastIndex)
+  public void start(RaftServer.Division running, IndexVoters others, long lastIndex)
       throws IOException {
     replica = running;
-    members = others;
+    voters = others;
     var onDrives = drives.commitIndex(folder.group());
     if (onDrives.filter(index -> index > lastIndex).isPresent()) {
       markReverted(onDrives.get(), "a drive of this machine");
@@ -309,7 +309,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
     try {
       result =
           new LogComparison(folder.replica(), file.commit(), commitIndexOf(name))
-              .send(members, other.getAddress());
+              .send(voters, other.getAddress());
     } catch (IOException offline) {
       throw refusal("cannot compare its log with " + name + ": " + Failures.describe(offline));
     }
@@ -317,7 +317,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
     return result;
   }
 
-  /** Responds to the comparison of another member. */
+  /** Responds to the comparison of another voter. */
   public byte[] respond(byte[] message) {
     try {
       awaitStart();
@@ -356,8 +356,8 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
         .filter(_ -> replica.getInfo().isLeader());
   }
 
-  private Optional<Long> commitIndexOf(String member) {
-    return Optional.ofNullable(commitIndexes().get(member));
+  private Optional<Long> commitIndexOf(String voter) {
+    return Optional.ofNullable(commitIndexes().get(voter));
   }
 
   private Map<String, Long> commitIndexes() {
@@ -419,10 +419,10 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
                   + " Keep this machine stopped, and replace it"));
       return;
     }
-    hasDiverged = LogComparison.isLost(file.commit(), members, folder.replica());
+    hasDiverged = LogComparison.isLost(file.commit(), voters, folder.replica());
     if (!hasDiverged) {
       // A new term ends the leadership of a clone.
-      members.restartElection();
+      voters.restartElection();
       hasRefused.set(false);
     }
   }
@@ -452,7 +452,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
       hasRestartedElection = false;
       LOG.info("index replica in {}: has caught up, and votes again", folder.path());
     } else if (!hasRestartedElection && replica.getInfo().getLeaderId() != null) {
-      members.restartElection();
+      voters.restartElection();
       hasRestartedElection = true;
     }
   }

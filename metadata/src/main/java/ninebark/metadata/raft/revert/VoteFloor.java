@@ -13,13 +13,13 @@ import org.apache.ratis.server.protocol.TermIndex;
  * The position that a log must have reached to contain all that a reverted replica may have
  * acknowledged. Pure.
  *
- * <p>A committed entry is on a majority. So if the members that cannot vouch for their logs are no
+ * <p>A committed entry is on a majority. So if the voters that cannot vouch for their logs are no
  * majority, the longest log of the others has that entry. If they are a majority although all
- * members respond, then waiting would not help, and the longest log is the best that is left.
+ * voters respond, then waiting would not help, and the longest log is the best that is left.
  *
- * <p>The replica may also have forgotten changes of the members, so it uses the members of the
+ * <p>The replica may also have forgotten changes of the voters, so it uses the voters of the
  * longest log. A further change may be unknown to all that respond. It adds or removes only one
- * member, so it is enough that a majority responds.
+ * voter, so it is enough that a majority responds.
  *
  * @param term the last term in which the replica may have given a vote that it has forgotten
  * @param isCertain false if committed entries may have been lost on all replicas
@@ -28,7 +28,7 @@ record VoteFloor(TermIndex position, long term, boolean isCertain) {
   /**
    * The most terms by which a candidate may have been ahead of all responses, because it does not
    * respond, or has lost its term in a power cut. For more, it would have to stand for hours
-   * without reaching any other member.
+   * without reaching any other voter.
    */
   private static final long MAX_LEAD = 10_000;
 
@@ -38,20 +38,20 @@ record VoteFloor(TermIndex position, long term, boolean isCertain) {
   }
 
   /**
-   * Asks the members, and those that their logs name.
+   * Asks the voters, and those that their logs name.
    *
    * @param last the end of the reverted log
-   * @param known the addresses of the members that this log names, by their ids
-   * @return empty if more members must respond, or if the replica is no member
+   * @param known the addresses of the voters that this log names, by their ids
+   * @return empty if more voters must respond, or if the replica is no voter
    */
   static Optional<VoteFloor> find(
       String self, TermIndex last, Map<String, String> known, Peers peers) throws IOException {
     var results = new HashMap<String, Optional<LogComparison.Result>>();
     results.put(self, Optional.empty());
-    var members = known;
+    var voters = known;
     var longest = last;
-    while (!results.keySet().containsAll(members.keySet())) {
-      var unasked = new TreeMap<>(members);
+    while (!results.keySet().containsAll(voters.keySet())) {
+      var unasked = new TreeMap<>(voters);
       unasked.keySet().removeAll(results.keySet());
       var result = peers.compare(unasked.firstKey(), unasked.firstEntry().getValue());
       results.put(unasked.firstKey(), result);
@@ -59,16 +59,16 @@ record VoteFloor(TermIndex position, long term, boolean isCertain) {
           && !result.get().lacksCommit()
           && result.get().end().compareTo(longest) > 0) {
         longest = result.get().end();
-        members = result.get().members();
+        voters = result.get().voters();
       }
     }
-    if (!members.containsKey(self)) {
+    if (!voters.containsKey(self)) {
       return Optional.empty();
     }
     var found =
         of(
-            members.size(),
-            members.keySet().stream().flatMap(id -> results.get(id).stream()).toList());
+            voters.size(),
+            voters.keySet().stream().flatMap(id -> results.get(id).stream()).toList());
     if (found.isPresent() && !found.get().isCertain) {
       // A replica that is being removed may have the only copy of a committed entry.
       return Optional.of(new VoteFloor(longest, found.get().term, false));
@@ -77,14 +77,14 @@ record VoteFloor(TermIndex position, long term, boolean isCertain) {
   }
 
   /**
-   * @param memberCount including the reverted replica
-   * @param others the results of the members that have responded
-   * @return empty if more members must respond
+   * @param voterCount including the reverted replica
+   * @param others the results of the voters that have responded
+   * @return empty if more voters must respond
    */
-  static Optional<VoteFloor> of(int memberCount, List<LogComparison.Result> others) {
+  static Optional<VoteFloor> of(int voterCount, List<LogComparison.Result> others) {
     long completeCount = others.stream().filter(LogComparison.Result::isComplete).count();
-    boolean isCertain = memberCount - completeCount <= memberCount / 2;
-    if (completeCount <= memberCount / 2 && others.size() < memberCount - 1) {
+    boolean isCertain = voterCount - completeCount <= voterCount / 2;
+    if (completeCount <= voterCount / 2 && others.size() < voterCount - 1) {
       return Optional.empty();
     }
     // A log that lacks a commit of this replica is either shorter, or must never win.

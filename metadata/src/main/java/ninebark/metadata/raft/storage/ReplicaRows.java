@@ -328,7 +328,7 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
         query instanceof Query.FindMiddle(boolean byLoad)
             ? (byLoad ? load.middle().filter(range::contains) : middle(range))
             : new PartitionUse(
-                PartitionUse.Members.alone(folder.replica()),
+                PartitionUse.Voters.alone(folder.replica()),
                 PartitionState.versionCount(store.live()),
                 store.bytes(),
                 load.requestsPerMinute(),

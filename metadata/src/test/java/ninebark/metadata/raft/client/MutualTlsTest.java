@@ -24,7 +24,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.replica.GroupTest;
 import ninebark.metadata.raft.replica.RaftIndexTest;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.TestGroup;
 import ninebark.metadata.raft.transport.IndexTransport;
 import ninebark.storagenode.fixture.Waiting;
@@ -101,8 +101,7 @@ class MutualTlsTest {
     var transport = tls(ours, ours.getCertificate("ours"));
     try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT)) {
       for (var peer : group.group.peers()) {
-        group.open(
-            peer.id(), new ReplicaMembership.InitialMember(group.group, peer.id(), transport));
+        group.open(peer.id(), new ReplicaMode.InitialVoter(group.group, peer.id(), transport));
       }
       group.leader();
       try (var remote = connect(group, transport, IndexLimits.DEFAULT)) {
@@ -143,23 +142,23 @@ class MutualTlsTest {
     var client = of(keys.credentials("c", ProcessRole.ALL, now, (_, _) -> isServerMember.get()));
     try (var group = new TestGroup(folder.resolve("group"), 1, IndexLimits.DEFAULT)) {
       var id = group.group.peers().getFirst().id();
-      group.open(id, new ReplicaMembership.InitialMember(group.group, id, server));
+      group.open(id, new ReplicaMode.InitialVoter(group.group, id, server));
       group.leader();
       var find = new Query.FindBucket(new BucketName("bucket"));
-      for (var isMember : List.of(isClientMember, isServerMember)) {
+      for (var isVoter : List.of(isClientMember, isServerMember)) {
         try (var remote = LeaderClient.open(group.group, client);
-            var members = IndexMembers.connect(group.group, client)) {
+            var voters = IndexVoters.connect(group.group, client)) {
           Waiting.await(() -> catchThrowable(() -> remote.query(find)) == null);
-          assertThat(members.list(Waiting.TIMEOUT)).hasSize(1);
+          assertThat(voters.list(Waiting.TIMEOUT)).hasSize(1);
 
-          isMember.set(false);
+          isVoter.set(false);
 
           assertThatThrownBy(() -> remote.query(find)).isInstanceOf(IOException.class);
           if (!isClientMember.get()) {
             // This request goes to a service of Ratis.
-            assertThatThrownBy(() -> members.list(Duration.ZERO)).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> voters.list(Duration.ZERO)).isInstanceOf(IOException.class);
           }
-          isMember.set(true);
+          isVoter.set(true);
         }
       }
     }
@@ -171,8 +170,7 @@ class MutualTlsTest {
     try (var group = new TestGroup(folder.resolve("group"), 3, IndexLimits.DEFAULT)) {
       for (var peer : group.group.peers()) {
         var transport = of(authority, peer.id(), ProcessRole.INDEX);
-        group.open(
-            peer.id(), new ReplicaMembership.InitialMember(group.group, peer.id(), transport));
+        group.open(peer.id(), new ReplicaMode.InitialVoter(group.group, peer.id(), transport));
       }
       group.leader();
       var find = new Query.FindBucket(new BucketName("bucket"));

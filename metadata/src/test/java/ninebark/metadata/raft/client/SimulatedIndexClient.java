@@ -39,7 +39,7 @@ public final class SimulatedIndexClient implements PartitionClient {
     CompletableFuture<byte[]> query(byte[] query);
   }
 
-  /** Only changes of members need Ratis' own client. */
+  /** Only changes of voters need Ratis' own client. */
   private static final RaftClient UNUSED =
       (RaftClient)
           Proxy.newProxyInstance(

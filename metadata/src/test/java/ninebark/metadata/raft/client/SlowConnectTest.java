@@ -75,8 +75,8 @@ class SlowConnectTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
   void an_operator_finds_the_leader(int deadCount) throws Exception {
-    try (var members = IndexMembers.connect(behindProxy(deadCount), TestGroup.PLAINTEXT)) {
-      assertThat(members.list(TIMEOUT)).singleElement().matches(IndexMembers.Member::isLeader);
+    try (var voters = IndexVoters.connect(behindProxy(deadCount), TestGroup.PLAINTEXT)) {
+      assertThat(voters.list(TIMEOUT)).singleElement().matches(IndexVoters.Voter::isLeader);
     }
   }
 

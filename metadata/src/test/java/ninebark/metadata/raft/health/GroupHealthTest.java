@@ -61,7 +61,7 @@ class GroupHealthTest {
     "cut off itself, 0 0 0, 999 999 999, 0/900/900 0/0/0 0/0/0, a, ''",
     "overload, 0 0 0, 999 999 999, 0/900/900 2000/0/700 2000/700/0, a b c, ''"
   })
-  void a_member_is_impaired_only_if_a_majority_is_much_better_off(
+  void a_voter_is_impaired_only_if_a_majority_is_much_better_off(
       String name, String drives, String freeMiB, String links, String current, String expected) {
     var health = health(drives, freeMiB, links, current);
     var found =
@@ -109,7 +109,7 @@ class GroupHealthTest {
 
   @ParameterizedTest
   @CsvSource({"0, 700, true", "1000, 2500, false", "7000, 5000, false", "7000, 6500, true"})
-  void overloaded_members_tolerate_a_slower_member_but_not_a_hung_one(
+  void overloaded_voters_tolerate_a_slower_voter_but_not_a_hung_one(
       long busyMillis, long delayMillis, boolean isImpaired) {
     var suspect =
         new GroupHealth.Server(

@@ -293,13 +293,13 @@ class CommandBatcherTest {
     return RaftReplica.start(
         IndexLimits.DEFAULT,
         folder,
-        new ReplicaMembership.Standalone(),
+        new ReplicaMode.Standalone(),
         hardState,
         new RatisStateMachine(
             rows,
             new Checkpoints(folder),
             hardState,
-            new ReplicaMembership.Standalone(),
+            new ReplicaMode.Standalone(),
             Optional.empty(),
             Optional.empty(),
             Features.OF_THIS_BUILD,

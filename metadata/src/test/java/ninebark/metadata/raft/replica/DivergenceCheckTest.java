@@ -28,10 +28,10 @@ class DivergenceCheckTest {
     "5, aabbb, OUTVOTED",
     "5, aaabb, AGREED"
   })
-  void only_a_majority_of_all_members_decides(
-      int memberCount, String letters, DivergenceCheck.Decision decision) {
+  void only_a_majority_of_all_voters_decides(
+      int voterCount, String letters, DivergenceCheck.Decision decision) {
     var digests = letters.chars().asLongStream().boxed().toList();
-    assertThat(DivergenceCheck.Decision.of(digests, memberCount)).isEqualTo(decision);
+    assertThat(DivergenceCheck.Decision.of(digests, voterCount)).isEqualTo(decision);
   }
 
   private static Optional<Long> digestOf(long level, boolean restarts, int... values) {

@@ -92,7 +92,7 @@ class FailedCommandTest {
       try (var other =
           SelfRepairingIndex.open(
               group.folderOf(id),
-              new ReplicaMembership.InitialMember(group.group, id, TestGroup.PLAINTEXT),
+              new ReplicaMode.InitialVoter(group.group, id, TestGroup.PLAINTEXT),
               IndexLimits.DEFAULT,
               MEMORY,
               InstantSource.system(),

@@ -207,7 +207,7 @@ public class GroupTest {
       try {
         group.start("r3");
         awaitLagging(group, Set.of("r3"));
-        assertThat(group.replica(group.leader()).groupMembers().isComplete()).isFalse();
+        assertThat(group.replica(group.leader()).groupVoters().isComplete()).isFalse();
       } finally {
         CodeInjectionForTesting.remove(hook);
         disk.complete(true);
@@ -220,7 +220,7 @@ public class GroupTest {
   private static void awaitLagging(TestGroup group, Set<String> ids) throws Exception {
     TestGroup.awaitPatiently(
         "the lagging replicas " + ids,
-        () -> group.replica(group.leader()).groupMembers().lagging().equals(ids) ? true : null);
+        () -> group.replica(group.leader()).groupVoters().lagging().equals(ids) ? true : null);
   }
 
   @Test
@@ -234,11 +234,11 @@ public class GroupTest {
           TestGroup.await(
               "a follower that responds",
               () ->
-                  leader.groupMembers().responsive().stream()
+                  leader.groupVoters().responsive().stream()
                       .filter(id -> !group.replica(id).isLeader())
                       .findFirst()
                       .orElse(null));
-      leader.members().transferLeadership(successor);
+      leader.voters().transferLeadership(successor);
       TestGroup.await("the new leader", () -> group.replica(successor).isLeader() ? true : null);
       assertThat(body(group.replica("r1"), bucket, "key")).isEqualTo("body");
     }

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.revert.ReplicaResync;
 import ninebark.metadata.ratis.HardState;
 import ninebark.storagenode.fixture.Pace;
@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The replica r1 is lost, and r4 joins r2 and r3 to replace it. As soon as their logs name r4 as a
- * member, they need its vote, although r4 may not know that yet.
+ * voter, they need its vote, although r4 may not know that yet.
  */
 @Tag("gate")
 class InterruptedJoinTest {
@@ -73,15 +73,15 @@ class InterruptedJoinTest {
 
   /** In 0.2.0 such a joiner resynced, so a restart left the group without a leader for good. */
   @Test
-  void a_former_member_that_restarts_during_its_join_helps_to_elect_a_leader(@TempDir Path server)
+  void a_former_voter_that_restarts_during_its_join_helps_to_elect_a_leader(@TempDir Path server)
       throws Exception {
     var bucket = RaftIndexTest.bucket(group.replica(group.leader()), "before");
     Files.createFile(
         Files.createDirectory(server.resolve("started-partitions"))
             .resolve(founders.id().toString()));
     var partitions = new PartitionFolders(server, JOINER, _ -> {});
-    try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT)) {
-      partitions.createEmpty(founders.id(), members.standing(JOINER));
+    try (var voters = IndexVoters.connect(founders, TestGroup.PLAINTEXT)) {
+      partitions.createEmpty(founders.id(), voters.standing(JOINER));
     }
     Files.move(partitions.of(founders.id()), group.folderOf(JOINER));
     group.startJoining(JOINER);
@@ -109,7 +109,7 @@ class InterruptedJoinTest {
         ReplicaResync.begin(empty.path());
       }
       ReplicaResync.join(
-          empty, new IndexMembers.Standing(false, joined.getTerm(), joined.getIndex()));
+          empty, new IndexVoters.Standing(false, joined.getTerm(), joined.getIndex()));
     }
     group.startJoining(JOINER);
 
@@ -130,15 +130,15 @@ class InterruptedJoinTest {
 
   private void startSurvivors() throws IOException {
     for (var id : SURVIVORS) {
-      group.open(id, new ReplicaMembership.InitialMember(founders, id, TestGroup.PLAINTEXT));
+      group.open(id, new ReplicaMode.InitialVoter(founders, id, TestGroup.PLAINTEXT));
     }
   }
 
-  private IndexMembers.Standing startJoiner() throws IOException {
-    IndexMembers.Standing standing;
-    try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT);
+  private IndexVoters.Standing startJoiner() throws IOException {
+    IndexVoters.Standing standing;
+    try (var voters = IndexVoters.connect(founders, TestGroup.PLAINTEXT);
         var empty = IndexFolder.open(group.folderOf(JOINER), JOINER, founders.id())) {
-      standing = members.standing(JOINER);
+      standing = voters.standing(JOINER);
       ReplicaResync.join(empty, standing);
     }
     group.startJoining(JOINER);
@@ -155,11 +155,11 @@ class InterruptedJoinTest {
     failAtJoiner(
         ENTRIES_RECEIVED, arguments -> addsJoiner((AppendEntriesRequestProto) arguments[1]));
     try (var threads = Executors.newSingleThreadExecutor();
-        var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT)) {
+        var voters = IndexVoters.connect(founders, TestGroup.PLAINTEXT)) {
       var change =
           threads.submit(
               () -> {
-                members.add(group.group.peer(JOINER));
+                voters.add(group.group.peer(JOINER));
                 return null;
               });
 

@@ -124,7 +124,7 @@ record PartitionCrash(
 
   /** Returns true if the index must work while only the last server is missing. */
   private boolean worksWithoutLast() {
-    // An interrupted move needs a majority of both the old and the new members.
+    // An interrupted move needs a majority of both the old and the new voters.
     boolean hasMajority =
         change != Change.MOVE || step.isEmpty() || (oneIsAway && last == Role.OTHER);
     return hasMajority && lost.orElse(last) == last;
@@ -199,7 +199,7 @@ record PartitionCrash(
     private void prepare() throws Exception {
       if (crash.change != Change.SPLIT) {
         split();
-        await("three replicas", () -> holders().size() == 3 && use().members().isComplete());
+        await("three replicas", () -> holders().size() == 3 && use().voters().isComplete());
       }
       if (crash.change == Change.MERGE) {
         await(
@@ -214,7 +214,7 @@ record PartitionCrash(
     }
 
     private void assignLeader(Role role) throws IOException {
-      Collections.swap(ids, role.ordinal(), ids.indexOf(use().members().leader()));
+      Collections.swap(ids, role.ordinal(), ids.indexOf(use().voters().leader()));
     }
 
     private String id(Role role) {
@@ -303,7 +303,7 @@ record PartitionCrash(
         }
       }
       return wanted.stream().allMatch(id -> servers.replica(id) == null || holders().contains(id))
-          && use().members().all().equals(wanted);
+          && use().voters().all().equals(wanted);
     }
 
     /** Returns the running servers with a healthy replica of the second partition. */

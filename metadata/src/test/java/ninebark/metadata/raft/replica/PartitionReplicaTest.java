@@ -28,7 +28,7 @@ import ninebark.metadata.partition.PartitionMonitor;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.IndexPeer;
 import ninebark.metadata.raft.PrivateFields;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.routing.PartitionedIndex;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Pace;
@@ -88,7 +88,7 @@ class PartitionReplicaTest {
   }
 
   private String leader() throws IOException {
-    return second().query(new Query.MeasurePartition()).members().leader();
+    return second().query(new Query.MeasurePartition()).voters().leader();
   }
 
   private Path folderOn(String server) {
@@ -108,9 +108,9 @@ class PartitionReplicaTest {
     TestGroup.awaitPatiently(
         "healthy replicas on " + ids,
         () -> {
-          var members = second().query(new Query.MeasurePartition()).members();
-          return members.isComplete()
-                  && members.all().equals(ids)
+          var voters = second().query(new Query.MeasurePartition()).voters();
+          return voters.isComplete()
+                  && voters.all().equals(ids)
                   && ids.stream().allMatch(id -> replicaOn(id).isPresent())
               ? true
               : null;
@@ -229,7 +229,7 @@ class PartitionReplicaTest {
                 new PartitionBalancer(
                     index,
                     servers.group.id(),
-                    group -> IndexMembers.connect(servers.group.of(group), TestGroup.PLAINTEXT)),
+                    group -> IndexVoters.connect(servers.group.of(group), TestGroup.PLAINTEXT)),
                 () -> false,
                 meters)) {
       var down =
@@ -250,11 +250,11 @@ class PartitionReplicaTest {
     var leaver = leader();
     var left = new TreeSet<>(Set.of("r1", "r2", "r3"));
     left.remove(leaver);
-    servers.replica(left.first()).members().remove(leaver);
+    servers.replica(left.first()).voters().remove(leaver);
     // Ratis closes a removed replica only if it has led.
     var removed = PrivateFields.get(servers.replica(leaver), "replica");
     ((RaftServer.Division) PrivateFields.get(removed, "division")).close();
-    assertThat(second().query(new Query.MeasurePartition()).members().all()).contains(leaver);
+    assertThat(second().query(new Query.MeasurePartition()).voters().all()).contains(leaver);
     place(left);
     awaitReplicas(left);
   }

@@ -32,7 +32,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.client.MembersTest;
+import ninebark.metadata.raft.client.IndexVotersTest;
 import ninebark.metadata.raft.replica.PartitionCrash.Change;
 import ninebark.metadata.raft.replica.PartitionCrash.Role;
 import ninebark.metadata.raft.replica.Partitions.Step;
@@ -244,7 +244,7 @@ class PartitionSplitTest {
         clients.getFirst().submit(RaftIndexTest.put(bucket, key, body));
       }
       for (var id : List.of("r1", "r2")) {
-        MembersTest.awaitPurgedLog(
+        IndexVotersTest.awaitPurgedLog(
             clients.getFirst(), bucket, replicas.folderOf(id), replicas.folderOf("r3"));
       }
       replicas.start("r3");
@@ -400,12 +400,12 @@ class PartitionSplitTest {
       var all = new ArrayList<>(List.of(replica));
       replica.others().forEach(other -> all.add((RaftIndex) other));
       for (var each : all) {
-        var members = each.groupMembers();
+        var voters = each.groupVoters();
         var successor =
-            members.responsive().stream().filter(id -> !id.equals(members.leader())).findFirst();
+            voters.responsive().stream().filter(id -> !id.equals(voters.leader())).findFirst();
         if (each.isLeader() && successor.isPresent()) {
           try {
-            each.members().transferLeadership(successor.get());
+            each.voters().transferLeadership(successor.get());
           } catch (IOException refused) {
             System.out.println("the leader stays: " + refused.getMessage());
           }

@@ -13,7 +13,7 @@ import java.util.stream.LongStream;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.PrivateFields;
-import ninebark.metadata.raft.client.MembersTest;
+import ninebark.metadata.raft.client.IndexVotersTest;
 import ninebark.metadata.ratis.HostedGroups;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.storagenode.fixture.Waiting;
@@ -76,7 +76,7 @@ class RepeatedEntriesTest {
   void stop() throws Exception {
     drive.complete(true);
     CodeInjectionForTesting.remove(LOG_WRITER);
-    CodeInjectionForTesting.remove(MembersTest.ENTRIES_APPENDED);
+    CodeInjectionForTesting.remove(IndexVotersTest.ENTRIES_APPENDED);
     channel.shutdownNow();
     group.close();
   }
@@ -211,7 +211,7 @@ class RepeatedEntriesTest {
   }
 
   @Test
-  void the_snapshot_of_a_deposed_leader_does_not_change_the_members() throws Exception {
+  void the_snapshot_of_a_deposed_leader_does_not_change_the_voters() throws Exception {
     var leader = new Stream(channel, group.group);
     leader.term++;
     leader.send(-1, 0);
@@ -226,7 +226,8 @@ class RepeatedEntriesTest {
   private void holdDrive() throws Exception {
     group.stop("r1");
     CodeInjectionForTesting.put(LOG_WRITER, (_, _, _) -> drive.join());
-    CodeInjectionForTesting.put(MembersTest.ENTRIES_APPENDED, (_, _, _) -> appended.complete(null));
+    CodeInjectionForTesting.put(
+        IndexVotersTest.ENTRIES_APPENDED, (_, _, _) -> appended.complete(null));
     group.start("r1");
     channel.shutdownNow();
     connect();
@@ -272,7 +273,7 @@ class RepeatedEntriesTest {
     Waiting.await(() -> groups.standAgainst(group.group.raftId(), leader.term));
   }
 
-  /** Sends the first chunk of a snapshot from the time when the group had only two members. */
+  /** Sends the first chunk of a snapshot from the time when the group had only two voters. */
   private void sendChunkOfDeposedLeader() {
     var request =
         InstallSnapshotRequestProto.newBuilder()
@@ -282,13 +283,13 @@ class RepeatedEntriesTest {
         .getSnapshotChunkBuilder()
         .setRequestId("old")
         .setTermIndex(TermIndex.valueOf(TERM, 0).toProto());
-    var members =
+    var voters =
         request
             .getLastRaftConfigurationLogEntryProtoBuilder()
             .setTerm(TERM)
             .getConfigurationEntryBuilder();
     for (var peer : group.group.peers().subList(0, 2)) {
-      members.addPeers(IndexGroup.raftPeer(peer).getRaftPeerProto());
+      voters.addPeers(IndexGroup.raftPeer(peer).getRaftPeerProto());
     }
     var reply =
         ClientCalls.blockingUnaryCall(

@@ -37,13 +37,13 @@ public final class ReplicaProcess {
         new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
   }
 
-  /** Starts an initial member. Returns before the replica has started. */
+  /** Starts an initial voter. Returns before the replica has started. */
   public static ReplicaProcess start(Path place, IndexGroup group, String replicaId)
       throws IOException {
     return start(place, group, replicaId, "initial");
   }
 
-  /** Starts an initial member that takes snapshots as rarely as a server does. */
+  /** Starts an initial voter that takes snapshots as rarely as a server does. */
   public static ReplicaProcess startWithDefaults(Path place, IndexGroup group, String replicaId)
       throws IOException {
     return start(place, group, replicaId, "defaults");
@@ -147,14 +147,14 @@ public final class ReplicaProcess {
     }
     var group = new IndexGroup(UUID.fromString(arguments[2]), peers);
     var transport = new IndexTransport.PlaintextOnLoopback();
-    var membership =
+    var mode =
         arguments[3].equals("joining")
-            ? new ReplicaMembership.JoiningMember(group, arguments[1], transport)
-            : new ReplicaMembership.InitialMember(group, arguments[1], transport);
+            ? new ReplicaMode.JoiningVoter(group, arguments[1], transport)
+            : new ReplicaMode.InitialVoter(group, arguments[1], transport);
     var index =
         RaftIndex.open(
             Path.of(arguments[0]),
-            membership,
+            mode,
             arguments[3].equals("defaults") ? IndexLimits.DEFAULT : CONFIG,
             new RocksMemory(8 << 20, 8 << 20),
             InstantSource.system(),

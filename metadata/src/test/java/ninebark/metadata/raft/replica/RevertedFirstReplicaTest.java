@@ -8,7 +8,7 @@ import java.util.List;
 import ninebark.metadata.fixture.LiveFolder;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.storagenode.file.Folders;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,19 +22,19 @@ class RevertedFirstReplicaTest {
   void a_replica_that_is_its_own_majority_again_ends_its_process() throws Exception {
     try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT)) {
       var alone = new IndexGroup(group.group.id(), List.of(group.group.peer("r1")));
-      var first = new ReplicaMembership.InitialMember(alone, "r1", TestGroup.PLAINTEXT);
+      var first = new ReplicaMode.InitialVoter(alone, "r1", TestGroup.PLAINTEXT);
       var bucket = GroupTest.bucket(group.open("r1", first));
       LiveFolder.copy(group.folderOf("r1"), folder.resolve("snapshot"));
-      try (var members = IndexMembers.connect(alone, TestGroup.PLAINTEXT)) {
+      try (var voters = IndexVoters.connect(alone, TestGroup.PLAINTEXT)) {
         for (var id : List.of("r2", "r3")) {
           group.startJoining(id);
-          members.add(group.group.peer(id));
+          voters.add(group.group.peer(id));
         }
-        long joined = members.commitNoOp();
+        long joined = voters.commitNoOp();
         TestGroup.await(
-            "the members at all replicas",
+            "the voters at all replicas",
             () ->
-                members.list().stream().allMatch(each -> each.committedIndex() >= joined)
+                voters.list().stream().allMatch(each -> each.committedIndex() >= joined)
                     ? true
                     : null);
       }

@@ -120,7 +120,7 @@ class RevertedReplicaTest {
           id,
           SelfRepairingIndex.open(
               group.folderOf(id),
-              new ReplicaMembership.InitialMember(group.group, id, TestGroup.PLAINTEXT),
+              new ReplicaMode.InitialVoter(group.group, id, TestGroup.PLAINTEXT),
               SMALL,
               memory,
               InstantSource.system(),

@@ -20,7 +20,7 @@ import ninebark.metadata.folder.RestoredIndex;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.IndexPeer;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
@@ -48,11 +48,10 @@ class SelfRepairingIndexTest {
     MEMORY.close();
   }
 
-  private SelfRepairingIndex open(Path place, ReplicaMembership replicaMembership)
-      throws IOException {
+  private SelfRepairingIndex open(Path place, ReplicaMode replicaMode) throws IOException {
     return SelfRepairingIndex.open(
         place,
-        replicaMembership,
+        replicaMode,
         SMALL,
         MEMORY,
         InstantSource.system(),
@@ -116,7 +115,7 @@ class SelfRepairingIndexTest {
       try (var repaired =
           open(
               group.folderOf(id),
-              new ReplicaMembership.InitialMember(group.group, id, TestGroup.PLAINTEXT))) {
+              new ReplicaMode.InitialVoter(group.group, id, TestGroup.PLAINTEXT))) {
         awaitWhole(group, repaired);
         assertThat(group.folderOf(id).resolve("resync")).doesNotExist();
 
@@ -138,9 +137,7 @@ class SelfRepairingIndexTest {
       group.start(ids.get(1));
       var place = group.folderOf(ids.get(2));
       try (var repaired =
-          open(
-              place,
-              new ReplicaMembership.InitialMember(group.group, ids.get(2), TestGroup.PLAINTEXT))) {
+          open(place, new ReplicaMode.InitialVoter(group.group, ids.get(2), TestGroup.PLAINTEXT))) {
         fill(repaired, "a", 60);
         awaitWhole(group, repaired);
         assertThat(repaired.inspect().damage()).isEmpty();
@@ -159,7 +156,7 @@ class SelfRepairingIndexTest {
   }
 
   @Test
-  void a_member_that_lost_its_folder_is_resynced_when_it_joins() throws Exception {
+  void a_voter_that_lost_its_folder_is_resynced_when_it_joins() throws Exception {
     try (var group = new TestGroup(folder, 3, SMALL);
         var remote = group.connect()) {
       group.startAll();
@@ -170,8 +167,7 @@ class SelfRepairingIndexTest {
       Folders.delete(place);
       fill(remote, "b", 1);
       try (var repaired =
-          open(
-              place, new ReplicaMembership.JoiningMember(group.group, "r3", TestGroup.PLAINTEXT))) {
+          open(place, new ReplicaMode.JoiningVoter(group.group, "r3", TestGroup.PLAINTEXT))) {
         assertThat(place.resolve("hard-state")).exists();
         awaitWhole(group, repaired);
         group.stop("r1");
@@ -214,20 +210,18 @@ class SelfRepairingIndexTest {
       group.startAll();
       fill(remote, "a", 5);
       group.commonHash();
-      var replicaMembership =
-          new ReplicaMembership.InitialMember(group.group, "r3", TestGroup.PLAINTEXT);
-      TestGroup.await(
-          "healthy other replicas", () -> hasOthers(replicaMembership) ? replicaMembership : null);
+      var replicaMode = new ReplicaMode.InitialVoter(group.group, "r3", TestGroup.PLAINTEXT);
+      TestGroup.await("healthy other replicas", () -> hasOthers(replicaMode) ? replicaMode : null);
       group.replica("r1").markDamaged();
-      assertThatThrownBy(() -> SelfRepairingIndex.requireHealthyMajority(replicaMembership))
+      assertThatThrownBy(() -> SelfRepairingIndex.requireHealthyMajority(replicaMode))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("[r2]");
     }
   }
 
-  private static boolean hasOthers(ReplicaMembership replicaMembership) {
+  private static boolean hasOthers(ReplicaMode replicaMode) {
     try {
-      SelfRepairingIndex.requireHealthyMajority(replicaMembership);
+      SelfRepairingIndex.requireHealthyMajority(replicaMode);
       return true;
     } catch (IOException failure) {
       return false;
@@ -236,11 +230,11 @@ class SelfRepairingIndexTest {
 
   @Test
   void a_damaged_standalone_replica_names_the_recovery_command() throws Exception {
-    try (var index = open(folder, new ReplicaMembership.Standalone())) {
+    try (var index = open(folder, new ReplicaMode.Standalone())) {
       fill(index, "a", 60);
     }
     damage(largest(folder, "MANIFEST-*"));
-    assertThatThrownBy(() -> open(folder, new ReplicaMembership.Standalone()))
+    assertThatThrownBy(() -> open(folder, new ReplicaMode.Standalone()))
         .isInstanceOf(DamagedIndexException.class)
         .hasMessageContaining(folder.toString())
         .hasMessageContaining("ninebark recover index");
@@ -249,14 +243,14 @@ class SelfRepairingIndexTest {
   @Test
   void a_restored_standalone_replica_accepts_commands() throws Exception {
     var rows = folder.resolve("rows");
-    try (var old = open(folder.resolve("old"), new ReplicaMembership.Standalone())) {
+    try (var old = open(folder.resolve("old"), new ReplicaMode.Standalone())) {
       fill(old, "a", 10);
       old.copyRows(rows);
     }
     var place = folder.resolve("new");
     RestoredIndex.create(place, "r1", UUID.randomUUID(), rows, MEMORY);
     for (int round = 1; round <= 3; round++) {
-      try (var index = open(place, new ReplicaMembership.Standalone())) {
+      try (var index = open(place, new ReplicaMode.Standalone())) {
         fill(index, "round-" + round + "-", 15);
         var bucket = GroupTest.bucket(index);
         assertThat(index.query(new Query.CountObjects(bucket.id())).objects())
@@ -272,7 +266,7 @@ class SelfRepairingIndexTest {
   void other_replicas_can_join_a_restored_replica() throws Exception {
     try (var group = new TestGroup(folder, 3, SMALL)) {
       var rows = folder.resolve("rows");
-      try (var old = open(folder.resolve("old"), new ReplicaMembership.Standalone())) {
+      try (var old = open(folder.resolve("old"), new ReplicaMode.Standalone())) {
         fill(old, "a", 10);
         old.copyRows(rows);
       }
@@ -280,18 +274,17 @@ class SelfRepairingIndexTest {
       var standalone = new IndexGroup(group.group.id(), List.of(first));
       RestoredIndex.create(group.folderOf("r1"), "r1", standalone.id(), rows, MEMORY);
       try (var index =
-          group.open(
-              "r1", new ReplicaMembership.InitialMember(standalone, "r1", TestGroup.PLAINTEXT))) {
+          group.open("r1", new ReplicaMode.InitialVoter(standalone, "r1", TestGroup.PLAINTEXT))) {
         fill(index, "b", 1);
       }
       // From now on its configuration lists three replicas, and its log one.
       var index = group.start("r1");
       var bucket = GroupTest.bucket(index);
       assertThat(index.query(new Query.CountObjects(bucket.id())).objects()).isEqualTo(11);
-      group.open("r2", new ReplicaMembership.JoiningMember(group.group, "r2", TestGroup.PLAINTEXT));
-      try (var members = IndexMembers.connect(group.group, TestGroup.PLAINTEXT)) {
-        members.add(group.group.peer("r2"));
-        assertThat(members.list()).hasSize(2);
+      group.open("r2", new ReplicaMode.JoiningVoter(group.group, "r2", TestGroup.PLAINTEXT));
+      try (var voters = IndexVoters.connect(group.group, TestGroup.PLAINTEXT)) {
+        voters.add(group.group.peer("r2"));
+        assertThat(voters.list()).hasSize(2);
       }
       group.commonHash();
       assertThat(group.panics).isEmpty();
@@ -305,7 +298,7 @@ class SelfRepairingIndexTest {
         var alone =
             open(
                 group.folderOf("r1"),
-                new ReplicaMembership.InitialMember(group.group, "r1", TestGroup.PLAINTEXT))) {
+                new ReplicaMode.InitialVoter(group.group, "r1", TestGroup.PLAINTEXT))) {
       alone.refuseRequestsWithoutLeader(Duration.ofMillis(200));
       assertThatThrownBy(() -> alone.query(new Query.ReadClock())).hasMessageContaining("closed");
       assertThatThrownBy(() -> alone.submit(new Command.AcquireLease(UUID.randomUUID(), 0)))

@@ -52,7 +52,7 @@ public final class SimulatedSettings {
         new SettingsLog(
             this,
             () -> {
-              throw new AssertionError("the members never change here");
+              throw new AssertionError("the voters never change here");
             },
             true);
 

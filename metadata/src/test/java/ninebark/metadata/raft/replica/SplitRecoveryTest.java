@@ -23,7 +23,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.fixture.LiveFolder;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.MovedException;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.revert.ReplicaResync;
 import ninebark.metadata.raft.storage.ReplicaRows;
 import ninebark.metadata.rocks.AppliedPosition;
@@ -182,7 +182,7 @@ class SplitRecoveryTest {
       try (var index = IndexFolder.open(path, "r1", GROUP);
           var rows = ReplicaRows.open(index, memory)) {
         if (isAllLost) {
-          ReplicaResync.join(index, new IndexMembers.Standing(false, 1, ENTRIES));
+          ReplicaResync.join(index, new IndexVoters.Standing(false, 1, ENTRIES));
         }
         var folders = new PartitionFolders(path, "r1", _ -> {});
         apply(log, rows, new Partitions(folders, _ -> {}), new Random(firstSeed));

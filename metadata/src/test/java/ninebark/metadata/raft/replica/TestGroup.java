@@ -64,26 +64,25 @@ public final class TestGroup implements AutoCloseable {
 
   /** Starts a replica of a build with these features. */
   RaftIndex start(String id, Features features) throws IOException {
-    return open(id, new ReplicaMembership.InitialMember(group, id, PLAINTEXT), features, false);
+    return open(id, new ReplicaMode.InitialVoter(group, id, PLAINTEXT), features, false);
   }
 
-  public RaftIndex open(String id, ReplicaMembership replicaMembership) throws IOException {
-    return open(id, replicaMembership, Features.OF_THIS_BUILD, false);
+  public RaftIndex open(String id, ReplicaMode replicaMode) throws IOException {
+    return open(id, replicaMode, Features.OF_THIS_BUILD, false);
   }
 
   /** Starts a joining replica, which begins its resync if its folder is marked for one. */
   RaftIndex startJoining(String id) throws IOException {
-    var joining = new ReplicaMembership.JoiningMember(group, id, PLAINTEXT);
+    var joining = new ReplicaMode.JoiningVoter(group, id, PLAINTEXT);
     return open(id, joining, Features.OF_THIS_BUILD, ReplicaResync.isPending(folderOf(id)));
   }
 
-  private RaftIndex open(
-      String id, ReplicaMembership replicaMembership, Features features, boolean resync)
+  private RaftIndex open(String id, ReplicaMode replicaMode, Features features, boolean resync)
       throws IOException {
     var index =
         RaftIndex.open(
             folderOf(id),
-            replicaMembership,
+            replicaMode,
             resync,
             new ReplicaOptions(
                 config,

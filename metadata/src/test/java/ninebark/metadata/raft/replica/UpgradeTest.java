@@ -37,7 +37,7 @@ class UpgradeTest {
   private RaftIndex open(Features release, RocksMemory memory) throws IOException {
     return RaftIndex.open(
         folder,
-        new ReplicaMembership.Standalone(),
+        new ReplicaMode.Standalone(),
         false,
         new ReplicaOptions(
             IndexLimits.DEFAULT,

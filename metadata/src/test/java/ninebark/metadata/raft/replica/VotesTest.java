@@ -9,7 +9,7 @@ import java.util.List;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.PrivateFields;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.ratis.HostedGroups;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.storagenode.shard.RocksMemory;
@@ -26,26 +26,26 @@ class VotesTest {
   @TempDir private Path folder;
 
   @Test
-  void a_replica_that_missed_a_move_elects_the_new_member() throws Exception {
+  void a_replica_that_missed_a_move_elects_the_new_voter() throws Exception {
     try (var group = new TestGroup(folder, 4, IndexLimits.DEFAULT)) {
       var founders = new IndexGroup(group.group.id(), group.group.peers().subList(0, 3));
       for (var id : List.of("r1", "r2", "r3")) {
-        group.open(id, new ReplicaMembership.InitialMember(founders, id, TestGroup.PLAINTEXT));
+        group.open(id, new ReplicaMode.InitialVoter(founders, id, TestGroup.PLAINTEXT));
       }
       GroupTest.bucket(group.replica("r1"));
       group.commonHash();
       group.stop("r3");
-      group.open("r4", new ReplicaMembership.JoiningMember(group.group, "r4", TestGroup.PLAINTEXT));
-      try (var members = IndexMembers.connect(group.group, TestGroup.PLAINTEXT)) {
-        members.replace("r1", group.group.peer("r4"));
+      group.open("r4", new ReplicaMode.JoiningVoter(group.group, "r4", TestGroup.PLAINTEXT));
+      try (var voters = IndexVoters.connect(group.group, TestGroup.PLAINTEXT)) {
+        voters.replace("r1", group.group.peer("r4"));
       }
       group.stop("r1");
       var missed = RaftIndexTest.bucket(group.replica("r4"), "missed");
       group.stop("r2");
       group.stop("r4");
 
-      group.open("r3", new ReplicaMembership.InitialMember(founders, "r3", TestGroup.PLAINTEXT));
-      group.open("r4", new ReplicaMembership.JoiningMember(group.group, "r4", TestGroup.PLAINTEXT));
+      group.open("r3", new ReplicaMode.InitialVoter(founders, "r3", TestGroup.PLAINTEXT));
+      group.open("r4", new ReplicaMode.JoiningVoter(group.group, "r4", TestGroup.PLAINTEXT));
 
       assertThat(group.replica(group.leader()).findBucket("missed")).contains(missed);
       group.commonHash();
@@ -84,14 +84,14 @@ class VotesTest {
     try (var group = new TestGroup(folder, 2, IndexLimits.DEFAULT);
         var memory = new RocksMemory(16 << 20)) {
       var alone = new IndexGroup(group.group.id(), group.group.peers().subList(0, 1));
-      var recovered = new ReplicaMembership.InitialMember(alone, "r1", TestGroup.PLAINTEXT);
+      var recovered = new ReplicaMode.InitialVoter(alone, "r1", TestGroup.PLAINTEXT);
       var rows = folder.resolve("rows");
       RocksRowStore.open(rows, memory).close();
       RecoveredReplica.create(group.folderOf("r1"), recovered, rows, memory, Instant.now());
       GroupTest.bucket(group.open("r1", recovered));
-      group.open("r2", new ReplicaMembership.JoiningMember(group.group, "r2", TestGroup.PLAINTEXT));
-      try (var members = IndexMembers.connect(alone, TestGroup.PLAINTEXT)) {
-        members.add(group.group.peer("r2"));
+      group.open("r2", new ReplicaMode.JoiningVoter(group.group, "r2", TestGroup.PLAINTEXT));
+      try (var voters = IndexVoters.connect(alone, TestGroup.PLAINTEXT)) {
+        voters.add(group.group.peer("r2"));
       }
       group.commonHash();
       group.stop("r1");

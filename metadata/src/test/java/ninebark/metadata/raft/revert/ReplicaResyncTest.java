@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.UUID;
 import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.client.IndexVoters;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,7 +24,7 @@ class ReplicaResyncTest {
     try (var folder = IndexFolder.open(path, "r4", UUID.randomUUID())) {
       ReplicaResync.begin(path);
       ReplicaResync.join(
-          folder, new IndexMembers.Standing(false, joined.getTerm(), joined.getIndex()));
+          folder, new IndexVoters.Standing(false, joined.getTerm(), joined.getIndex()));
       assertThat(ReplicaResync.isNewcomerTo(folder, joined)).isTrue();
       // A folder with the name of the temporary file makes each write of the marker fail.
       Files.createDirectory(path.resolve("resync.new"));
@@ -38,7 +38,7 @@ class ReplicaResyncTest {
 
   /** The sample of release 0.2.0 lacks this file, because none of its replicas has joined later. */
   @Test
-  void a_new_member_knows_where_it_joined_although_the_file_newcomer_is_damaged()
+  void a_new_voter_knows_where_it_joined_although_the_file_newcomer_is_damaged()
       throws IOException {
     try (var folder = IndexFolder.open(path, "r4", UUID.randomUUID())) {
       ChecksummedText.write(path.resolve("joined"), "ninebark-joined 1\nindex 100\n");

@@ -31,14 +31,14 @@ class VoteFloorTest {
     "5, 3, 0, vote",
     "5, 2, 2, alarm"
   })
-  void a_reverted_replica_waits_for_a_complete_member_of_each_majority(
-      int members, int complete, int incomplete, String expected) {
+  void a_reverted_replica_waits_for_a_complete_voter_of_each_majority(
+      int voters, int complete, int incomplete, String expected) {
     var others =
         IntStream.range(0, complete + incomplete)
             .mapToObj(i -> result(i, i < complete, ""))
             .toList();
 
-    var floor = VoteFloor.of(members, others);
+    var floor = VoteFloor.of(voters, others);
 
     assertThat(floor.map(found -> found.isCertain() ? "vote" : "alarm").orElse("wait"))
         .isEqualTo(expected);
@@ -50,7 +50,7 @@ class VoteFloorTest {
   /** The reverted replica a knows only b and c. Meanwhile d has replaced c, and b lags. */
   @ParameterizedTest
   @CsvSource({"bc, -1", "cd, -1", "bd, 9", "bcd, 9"})
-  void it_asks_the_members_of_the_longest_log(String online, long expected) throws IOException {
+  void it_asks_the_voters_of_the_longest_log(String online, long expected) throws IOException {
     var logs =
         Map.of(
             "b", result(5, true, "abd"), "c", result(3, true, "abcd"), "d", result(9, true, "abd"));
@@ -59,26 +59,25 @@ class VoteFloorTest {
         VoteFloor.find(
             "a",
             TermIndex.valueOf(1, 1),
-            members("abc"),
+            voters("abc"),
             (id, _) -> Optional.of(logs.get(id)).filter(_ -> online.contains(id)));
 
     assertThat(floor.map(found -> found.position().getIndex()).orElse(-1L)).isEqualTo(expected);
   }
 
   @Test
-  void a_replica_that_is_being_removed_counts_if_no_remaining_member_can_vouch()
-      throws IOException {
+  void a_replica_that_is_being_removed_counts_if_no_remaining_voter_can_vouch() throws IOException {
     var floor =
         VoteFloor.find(
             "a",
             TermIndex.valueOf(1, 1),
-            members("ab"),
+            voters("ab"),
             (_, _) -> Optional.of(result(5, true, "a")));
 
     assertThat(floor.map(VoteFloor::position)).contains(TermIndex.valueOf(1, 5));
   }
 
-  private static LogComparison.Result result(long index, boolean isComplete, String members) {
+  private static LogComparison.Result result(long index, boolean isComplete, String voters) {
     return new LogComparison.Result(
         false,
         new AppliedPosition(1, index),
@@ -86,10 +85,10 @@ class VoteFloorTest {
         isComplete,
         Optional.empty(),
         index + 1,
-        members(members));
+        voters(voters));
   }
 
-  private static Map<String, String> members(String ids) {
+  private static Map<String, String> voters(String ids) {
     return ids.chars().mapToObj(Character::toString).collect(Collectors.toMap(id -> id, id -> id));
   }
 }

@@ -52,7 +52,7 @@ import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.replica.RaftIndex;
 import ninebark.metadata.raft.replica.RaftIndexTest;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.SimulatedSettings;
 import ninebark.metadata.raft.routing.PartitionedIndexTest.MemoryPartition;
 import ninebark.metadata.recovery.IndexRecovery;
@@ -264,7 +264,7 @@ class RecoverPartitionsTest {
         };
     return new IndexRecovery(
         folder.resolve("work"),
-        new ReplicaMembership.Standalone(Optional.empty()),
+        new ReplicaMode.Standalone(Optional.empty()),
         CLUSTER,
         access,
         CIPHER,
@@ -560,7 +560,7 @@ class RecoverPartitionsTest {
       old.addAll(putLarge(key, "old").extents());
     }
     var _ = write("retried", RecoveryRecordFormat.encode(bucket, small("retried", "old")));
-    // The pack is written while clients change its members, and is never referenced.
+    // The pack is written while clients change its voters, and is never referenced.
     pass(Duration.ofMinutes(3));
     var _ = stripes.packs().write(old, Packs.Target.of(map.groups(), false), Packs.Throttle.NONE);
     var _ = putLarge("changed", "new");
@@ -742,10 +742,10 @@ class RecoverPartitionsTest {
       throws Exception {
     ExpectedLedger.build(index);
     var uploaded = putLarge("i", "packed").extents().getFirst();
-    var member = pack(uploaded);
+    var voter = pack(uploaded);
     var row =
         index.query(new Query.FindReferences(List.of(Ledger.Position.of(uploaded)))).getFirst();
-    index.submit(new Command.MoveStripes(row.partition(), row.row(), uploaded, member));
+    index.submit(new Command.MoveStripes(row.partition(), row.row(), uploaded, voter));
     var queued = queue(index.partitions().get(1));
     assertThat(queued).hasSize(1);
 

@@ -50,7 +50,7 @@ public record MemoryQueries(Rows rows, Settings settings) {
       case Query.MeasurePartition _ ->
           (R)
               new PartitionUse(
-                  PartitionUse.Members.alone(""),
+                  PartitionUse.Voters.alone(""),
                   0,
                   0,
                   0,

@@ -30,7 +30,7 @@ class PartitionLoadTest {
     long requests = 60L * SplitLimits.DEFAULT.maxRequestsPerSecond() + 1;
     return SplitReason.of(
         new PartitionUse(
-            PartitionUse.Members.alone("r1"),
+            PartitionUse.Voters.alone("r1"),
             1,
             1,
             requests,

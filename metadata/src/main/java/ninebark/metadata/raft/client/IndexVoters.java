@@ -39,17 +39,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the members of the index's Raft group while it is in use. One replica changes at a time,
- * a majority always remains, and a new replica votes only after it has caught up.
+ * Changes the voters of the index's Raft group while it is in use. One replica changes at a time, a
+ * majority always remains, and a new replica votes only after it has caught up.
  *
- * <p>A new replica is started first, as {@code ReplicaMembership.JoiningMember} with an empty
- * folder. A member that lost its folder can be started in the same way: it finds that it is a
- * member, and is resynced (see {@code ReplicaResync.join}).
+ * <p>A new replica is started first, as {@code ReplicaMode.JoiningVoter} with an empty folder. A
+ * voter that lost its folder can be started in the same way: it finds that it is a voter, and is
+ * resynced (see {@code ReplicaResync.join}).
  *
  * <p>Threads: safe; calls block until the change is committed.
  */
-public final class IndexMembers implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(IndexMembers.class);
+public final class IndexVoters implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(IndexVoters.class);
 
   /** Far more than a new replica needs to receive a snapshot and catch up. */
   private static final Duration CHANGE_TIMEOUT = Duration.ofHours(1);
@@ -58,8 +58,8 @@ public final class IndexMembers implements AutoCloseable {
   private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(20);
 
   /**
-   * Time for which the leader asks an invited server again and again. The replica of a former
-   * member closes within a second unless it is added, so rare requests could always find it closed.
+   * Time for which the leader asks an invited server again and again. The replica of a former voter
+   * closes within a second unless it is added, so rare requests could always find it closed.
    */
   private static final Duration INVITATION_TIMEOUT = Duration.ofSeconds(2);
 
@@ -75,88 +75,88 @@ public final class IndexMembers implements AutoCloseable {
   /** The deadline of each connection whose requests time out; then it is replaced. */
   private final Map<RaftPeerId, Deadline> reconnects = new ConcurrentHashMap<>();
 
-  /** Members when a leader was last found; the configured ones may have been replaced since. */
+  /** Voters when a leader was last found; the configured ones may have been replaced since. */
   private volatile List<RaftPeer> lastSeen = List.of();
 
-  IndexMembers(IndexGroup configured, LeaderClient client) {
+  IndexVoters(IndexGroup configured, LeaderClient client) {
     this.configured = configured;
     this.client = client;
   }
 
   /**
-   * @param configured the initial or configured members; the current ones are queried from them
+   * @param configured the initial or configured voters; the current ones are queried from them
    */
-  public static IndexMembers connect(IndexGroup configured, IndexTransport transport)
+  public static IndexVoters connect(IndexGroup configured, IndexTransport transport)
       throws IOException {
-    return new IndexMembers(configured, LeaderClient.open(configured, transport));
+    return new IndexVoters(configured, LeaderClient.open(configured, transport));
   }
 
   /**
-   * A member as the leader sees it.
+   * A voter as the leader sees it.
    *
    * @param sinceLastResponse time since its last response to the leader; zero for the leader itself
    */
-  public record Member(
+  public record Voter(
       String id,
       String address,
       boolean isLeader,
       long committedIndex,
       Duration sinceLastResponse) {}
 
-  public List<Member> list() throws IOException {
+  public List<Voter> list() throws IOException {
     return list(BUSY_TIMEOUT);
   }
 
   /**
-   * Returns the current members.
+   * Returns the current voters.
    *
    * @param timeout how long to search for a leader
    */
-  public List<Member> list(Duration timeout) throws IOException {
+  public List<Voter> list(Duration timeout) throws IOException {
     var info = leaderInfo(timeout);
-    var members = new ArrayList<Member>();
+    var voters = new ArrayList<Voter>();
     for (var peer : info.getGroup().getPeers()) {
-      members.add(
-          new Member(
+      voters.add(
+          new Voter(
               peer.getId().toString(),
               peer.getAddress(),
               info.getServerId().equals(peer.getId()),
               committed(info, peer.getId()),
               sinceLastResponse(info, peer.getId())));
     }
-    return List.copyOf(members);
+    return List.copyOf(voters);
   }
 
-  /** Returns the members with what they say about themselves, if they respond. */
+  /** Returns the voters with what they say about themselves, if they respond. */
   public List<PartitionPlacement.Server> servers() throws IOException {
     var servers = new ArrayList<PartitionPlacement.Server>();
-    for (var member : list()) {
-      var az = configuredAz(member.id());
+    for (var voter : list()) {
+      var az = configuredAz(voter.id());
       var freeBytes = OptionalLong.empty();
       boolean hasMemory = true;
-      if (member.sinceLastResponse().compareTo(MAX_SILENCE) < 0) {
+      if (voter.sinceLastResponse().compareTo(MAX_SILENCE) < 0) {
         try {
-          az = client.queryReplica(member.id(), new Query.ReadReplicaAz());
-          hasMemory = client.queryReplica(member.id(), new Query.ReadReplicaRoom()) > 0;
+          az = client.queryReplica(voter.id(), new Query.ReadReplicaAz());
+          hasMemory = client.queryReplica(voter.id(), new Query.ReadReplicaRoom()) > 0;
           freeBytes =
-              OptionalLong.of(client.queryReplica(member.id(), new Query.ReadReplicaFreeSpace()));
+              OptionalLong.of(client.queryReplica(voter.id(), new Query.ReadReplicaFreeSpace()));
         } catch (IOException _) {
           // It counts as offline.
         }
       }
-      int colon = member.address().lastIndexOf(':');
+      int colon = voter.address().lastIndexOf(':');
       var replica =
           new Partition.Replica(
-              member.id(),
-              member.address().substring(0, colon),
-              Integer.parseInt(member.address().substring(colon + 1)),
+              voter.id(),
+              voter.address().substring(0, colon),
+              Integer.parseInt(voter.address().substring(colon + 1)),
               az);
       servers.add(new PartitionPlacement.Server(replica, freeBytes, hasMemory));
     }
     return List.copyOf(servers);
   }
 
-  /** Reads the wall clocks of the members, and of these further servers, which may not vote. */
+  /** Reads the wall clocks of the voters, and of these further servers, which may not vote. */
   public ClockReadings readClocks(List<IndexPeer> listed) throws IOException {
     var voters = leaderInfo(MAX_SILENCE).getGroup().getPeers();
     var addresses = new HashMap<String, String>();
@@ -195,9 +195,9 @@ public final class IndexMembers implements AutoCloseable {
   }
 
   /**
-   * Adds a replica that was started as a joining member.
+   * Adds a replica that was started as a joining voter.
    *
-   * @throws IOException if it cannot be reached, the group is full, or too few members respond
+   * @throws IOException if it cannot be reached, the group is full, or too few voters respond
    */
   public void add(IndexPeer joiner) throws IOException {
     change(Optional.of(joiner), Optional.empty());
@@ -208,18 +208,18 @@ public final class IndexMembers implements AutoCloseable {
     change(Optional.empty(), Optional.of(leaver));
   }
 
-  /** Replaces a replica by one that was started as a joining member: adds, and then removes. */
+  /** Replaces a replica by one that was started as a joining voter: adds, and then removes. */
   public void replace(String leaver, IndexPeer joiner) throws IOException {
     change(Optional.of(joiner), Optional.of(leaver));
   }
 
-  /** Returns true if a member avoids leading, or does not respond. */
+  /** Returns true if a voter avoids leading, or does not respond. */
   public boolean staysAway(String id) throws IOException {
     return list().stream()
-        .filter(member -> member.id().equals(id))
+        .filter(voter -> voter.id().equals(id))
         .allMatch(
-            member ->
-                ProbeReply.request(client.connections(), member.address())
+            voter ->
+                ProbeReply.request(client.connections(), voter.address())
                     .handle(
                         (reply, failure) ->
                             failure != null
@@ -227,7 +227,7 @@ public final class IndexMembers implements AutoCloseable {
                     .join());
   }
 
-  /** Lets another member lead. If it cannot do so within a second, the leader goes on. */
+  /** Lets another voter lead. If it cannot do so within a second, the leader goes on. */
   public void transferLeadership(String to) throws IOException {
     transferLeadership(Optional.of(RaftPeerId.valueOf(to)));
   }
@@ -258,11 +258,11 @@ public final class IndexMembers implements AutoCloseable {
   /**
    * The state of a group that matters to a replica without files.
    *
-   * @param isMember true if the group counts the votes of this replica
+   * @param isVoter true if the group counts the votes of this replica
    * @param term at least that of every leader that was elected before
    * @param logIndex follows all entries that were committed before
    */
-  public record Standing(boolean isMember, long term, long logIndex) {}
+  public record Standing(boolean isVoter, long term, long logIndex) {}
 
   /** Reads the standing of a replica that does not run. A majority of the others must run. */
   public Standing standing(String replica) throws IOException {
@@ -277,22 +277,22 @@ public final class IndexMembers implements AutoCloseable {
         logIndex);
   }
 
-  /** Takes the next step towards other members of a partition, whose replicas run already. */
-  public void changeTo(List<RaftPeer> current, List<IndexPeer> members) throws IOException {
-    var wanted = members.stream().map(IndexGroup::raftPeer).toList();
-    var target = nextMembers(current, wanted);
+  /** Takes the next step towards other voters of a partition, whose replicas run already. */
+  public void changeTo(List<RaftPeer> current, List<IndexPeer> voters) throws IOException {
+    var wanted = voters.stream().map(IndexGroup::raftPeer).toList();
+    var target = nextVoters(current, wanted);
     awaitJoiners(current, target);
     var joiner = target.stream().filter(peer -> !current.contains(peer)).findFirst();
     requireMajority(current, target, joiner.map(peer -> peer.getId().toString()));
-    setMembers(current, target);
+    setVoters(current, target);
   }
 
   /**
-   * Adds one member, or else removes one. A new leader of Ratis 3.3.0 ignores the old members of an
+   * Adds one voter, or else removes one. A new leader of Ratis 3.3.0 ignores the old voters of an
    * unfinished change (LeaderStateImpl.StartupLogEntry). That is safe only if each old majority
    * overlaps each new one.
    */
-  private List<RaftPeer> nextMembers(List<RaftPeer> current, List<RaftPeer> wanted) {
+  private List<RaftPeer> nextVoters(List<RaftPeer> current, List<RaftPeer> wanted) {
     var next = new ArrayList<>(current);
     wanted.stream().filter(peer -> !current.contains(peer)).findFirst().ifPresent(next::add);
     if (next.size() == current.size()) {
@@ -311,7 +311,7 @@ public final class IndexMembers implements AutoCloseable {
     while (silent.isPresent()) {
       if (deadline.left().isZero()) {
         throw new IOException(
-            "replica %s: no response at %s, so the members cannot become %s"
+            "replica %s: no response at %s, so the voters cannot become %s"
                 .formatted(silent.get().getId(), silent.get().getAddress(), names(target)));
       }
       pause("interrupted while waiting for a new replica of a partition");
@@ -335,10 +335,10 @@ public final class IndexMembers implements AutoCloseable {
     }
     if (joiner.isPresent()) {
       var peer = IndexGroup.raftPeer(joiner.get());
-      if (current.stream().anyMatch(member -> member.getId().equals(peer.getId()))) {
+      if (current.stream().anyMatch(voter -> voter.getId().equals(peer.getId()))) {
 
         throw new IOException(
-            "replica %s: is already a member of the index; an id can be used only once"
+            "replica %s: is already a voter of the index; an id can be used only once"
                 .formatted(peer.getId()));
       }
       target.add(peer);
@@ -350,19 +350,19 @@ public final class IndexMembers implements AutoCloseable {
       requireUnused(peer);
     }
     requireMajority(current, target, joiner.map(IndexPeer::id));
-    var next = nextMembers(current, target);
-    setMembers(current, next);
+    var next = nextVoters(current, target);
+    setVoters(current, next);
     if (next.size() > target.size()) {
-      setMembers(next, target);
+      setVoters(next, target);
     }
   }
 
   /**
-   * Replaces the current members by these, unless the members have changed meanwhile. Returns or
+   * Replaces the current voters by these, unless the voters have changed meanwhile. Returns or
    * fails when the leader has finished the change. They must differ by one: see {@link
-   * #nextMembers}.
+   * #nextVoters}.
    */
-  void setMembers(List<RaftPeer> current, List<RaftPeer> target) throws IOException {
+  void setVoters(List<RaftPeer> current, List<RaftPeer> target) throws IOException {
     long begun = System.nanoTime();
     int joinAttempts = 0;
     boolean needsEntry = !current.containsAll(target);
@@ -376,7 +376,7 @@ public final class IndexMembers implements AutoCloseable {
           needsEntry = false;
         }
         var leader = leaderInfo(BUSY_TIMEOUT).getServerId();
-        var reply = client.setMembers(leader, current, target);
+        var reply = client.setVoters(leader, current, target);
         if (reply.isSuccess()) {
           return;
         }
@@ -386,7 +386,7 @@ public final class IndexMembers implements AutoCloseable {
       }
       boolean isTimedOut = hasCause(failure, ReconfigurationTimeoutException.class);
       if (isTimedOut) {
-        LOG.info("index members {}: a new replica did not catch up in time", names(target));
+        LOG.info("index voters {}: a new replica did not catch up in time", names(target));
         needsEntry = true;
       }
       boolean isRetried =
@@ -394,7 +394,7 @@ public final class IndexMembers implements AutoCloseable {
               ? ++joinAttempts < MAX_JOIN_ATTEMPTS && findSilentJoiner(current, target).isEmpty()
               : System.nanoTime() - begun <= retryTime(failure).toNanos();
       if (!isRetried) {
-        // If a response is lost, the retried request finds the members changed.
+        // If a response is lost, the retried request finds the voters changed.
         var now = names(leaderInfo(BUSY_TIMEOUT).getGroup().getPeers());
         if (now.equals(names(target))) {
           return;
@@ -447,8 +447,8 @@ public final class IndexMembers implements AutoCloseable {
 
   /**
    * Requires that the joining replica runs, belongs to this group, and does not count itself as a
-   * member. It may know the other members already, because it receives the log before it is added
-   * and keeps that log if the attempt fails.
+   * voter. It may know the other voters already, because it receives the log before it is added and
+   * keeps that log if the attempt fails.
    */
   private void requireUnused(RaftPeer joiner) throws IOException {
     GroupInfoReply found;
@@ -456,14 +456,14 @@ public final class IndexMembers implements AutoCloseable {
       found = info(joiner, Deadline.after(BUSY_TIMEOUT));
     } catch (IOException e) {
       throw new IOException(
-          ("replica %s: no response at %s; start it first, as a joining member with"
+          ("replica %s: no response at %s; start it first, as a joining voter with"
                   + " an empty folder")
               .formatted(joiner.getId(), joiner.getAddress()),
           e);
     }
     if (found.getGroup().getPeer(joiner.getId()) != null) {
       throw new IOException(
-          ("replica %s at %s: was already a member of an index; a joining member"
+          ("replica %s at %s: was already a voter of an index; a joining voter"
                   + " starts with an empty folder")
               .formatted(joiner.getId(), joiner.getAddress()));
     }
@@ -471,13 +471,13 @@ public final class IndexMembers implements AutoCloseable {
 
   /**
    * Requires that the replicas that respond now are a majority of both the current and the new
-   * members.
+   * voters.
    */
   private void requireMajority(
       List<RaftPeer> current, List<RaftPeer> target, Optional<String> joiner) throws IOException {
     var responding = new ArrayList<RaftPeerId>();
     joiner.map(RaftPeerId::valueOf).ifPresent(responding::add);
-    // Most members respond at once; a busy one is waited for only if it is needed.
+    // Most voters respond at once; a busy one is waited for only if it is needed.
     for (var deadline : List.of(Deadline.after(Duration.ZERO), Deadline.after(BUSY_TIMEOUT))) {
       for (var peer : current) {
         if (!responding.contains(peer.getId()) && responds(peer, deadline)) {
@@ -562,7 +562,7 @@ public final class IndexMembers implements AutoCloseable {
     return List.copyOf(all);
   }
 
-  /** Returns the members when a leader was last found. */
+  /** Returns the voters when a leader was last found. */
   List<RaftPeer> lastSeen() {
     return lastSeen;
   }

@@ -29,7 +29,7 @@ import ninebark.metadata.raft.PrivateFields;
 import ninebark.metadata.raft.replica.GroupTest;
 import ninebark.metadata.raft.replica.RaftIndex;
 import ninebark.metadata.raft.replica.RaftIndexTest;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.ReplicaProcess;
 import ninebark.metadata.raft.replica.TestGroup;
 import ninebark.storagenode.file.Folders;
@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 @Tag("gate")
-public class MembersTest {
+public class IndexVotersTest {
   /** So small that a replica which misses a few hundred entries needs a snapshot. */
   private static final IndexLimits SMALL =
       IndexLimits.DEFAULT.withSnapshots(20, 1 << 20, 5, 64 << 10);
@@ -93,31 +93,31 @@ public class MembersTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void each_entry_of_a_move_adds_or_removes_only_one_member(boolean isPartition) throws Exception {
+  void each_entry_of_a_move_adds_or_removes_only_one_voter(boolean isPartition) throws Exception {
     try (var group = new TestGroup(folder, 4, IndexLimits.DEFAULT);
-        var members = IndexMembers.connect(group.group, TestGroup.PLAINTEXT)) {
+        var voters = IndexVoters.connect(group.group, TestGroup.PLAINTEXT)) {
       var founders = new IndexGroup(group.group.id(), group.group.peers().subList(0, 3));
       for (var id : List.of("r2", "r3")) {
-        group.open(id, new ReplicaMembership.InitialMember(founders, id, TestGroup.PLAINTEXT));
+        group.open(id, new ReplicaMode.InitialVoter(founders, id, TestGroup.PLAINTEXT));
       }
       group.leader();
-      group.open("r4", new ReplicaMembership.JoiningMember(group.group, "r4", TestGroup.PLAINTEXT));
+      group.open("r4", new ReplicaMode.JoiningVoter(group.group, "r4", TestGroup.PLAINTEXT));
 
       if (isPartition) {
-        while (ids(members).contains("r1")) {
-          members.changeTo(members.lastSeen(), group.group.peers().subList(1, 4));
+        while (ids(voters).contains("r1")) {
+          voters.changeTo(voters.lastSeen(), group.group.peers().subList(1, 4));
         }
       } else {
-        members.replace("r1", group.group.peer("r4"));
+        voters.replace("r1", group.group.peer("r4"));
       }
 
-      assertThat(memberships(group.replica(group.leader())))
+      assertThat(modes(group.replica(group.leader())))
           .containsExactly("r1 r2 r3", "r1 r2 r3 r4", "r2 r3 r4");
     }
   }
 
-  /** Returns the members that the entries of a log name, without repetitions. */
-  private static Set<String> memberships(RaftIndex index) throws Exception {
+  /** Returns the voters that the entries of a log name, without repetitions. */
+  private static Set<String> modes(RaftIndex index) throws Exception {
     var division = PrivateFields.get(PrivateFields.get(index, "replica"), "division");
     var log = ((RaftServer.Division) division).getRaftLog();
     var all = new LinkedHashSet<String>();
@@ -133,8 +133,8 @@ public class MembersTest {
     return all;
   }
 
-  private static List<String> ids(IndexMembers members) throws Exception {
-    return members.list().stream().map(IndexMembers.Member::id).sorted().toList();
+  private static List<String> ids(IndexVoters voters) throws Exception {
+    return voters.list().stream().map(IndexVoters.Voter::id).sorted().toList();
   }
 
   private enum Transfer {
@@ -202,13 +202,13 @@ public class MembersTest {
   }
 
   @Test
-  void a_replica_that_cannot_store_the_members_of_an_entry_stops() throws Exception {
+  void a_replica_that_cannot_store_the_voters_of_an_entry_stops() throws Exception {
     failToStoreMembers(false);
   }
 
   @Test
   @Tag("soak")
-  void a_replica_that_cannot_store_the_members_of_a_snapshot_stops() throws Exception {
+  void a_replica_that_cannot_store_the_voters_of_a_snapshot_stops() throws Exception {
     failToStoreMembers(true);
   }
 
@@ -224,7 +224,7 @@ public class MembersTest {
       // Ratis cannot create its temporary file, and does not delete a folder with content.
       var obstacle = file.resolveSibling("raft-meta.conf.tmp");
       Files.createDirectories(obstacle.resolve("content"));
-      // Each new leader writes an entry with the members.
+      // Each new leader writes an entry with the voters.
       var leader = group.leader();
       group.stop(leader);
       group.start(leader);
@@ -238,7 +238,7 @@ public class MembersTest {
       group.start(faulty);
 
       var panic = TestGroup.await("a panic", () -> group.panics.stream().findAny().orElse(null));
-      assertThat(panic).hasMessageContaining("cannot store the members");
+      assertThat(panic).hasMessageContaining("cannot store the voters");
       group.stop(faulty);
       Folders.delete(obstacle);
       var outdated = Files.readAllBytes(file);
@@ -343,15 +343,15 @@ public class MembersTest {
   void a_retried_membership_change_succeeds() throws Exception {
     try (var group = new TestGroup(folder, 3, SMALL)) {
       var founders = new IndexGroup(group.group.id(), group.group.peers().subList(0, 1));
-      group.open("r1", new ReplicaMembership.InitialMember(founders, "r1", TestGroup.PLAINTEXT));
-      group.open("r2", new ReplicaMembership.JoiningMember(group.group, "r2", TestGroup.PLAINTEXT));
+      group.open("r1", new ReplicaMode.InitialVoter(founders, "r1", TestGroup.PLAINTEXT));
+      group.open("r2", new ReplicaMode.JoiningVoter(group.group, "r2", TestGroup.PLAINTEXT));
       var peers = group.group.peers().stream().map(IndexGroup::raftPeer).toList();
-      try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT)) {
-        assertThat(ids(members)).containsExactly("r1");
-        members.setMembers(peers.subList(0, 1), peers.subList(0, 2));
-        members.setMembers(peers.subList(0, 1), peers.subList(0, 2));
-        assertThat(ids(members)).containsExactly("r1", "r2");
-        assertThatThrownBy(() -> members.setMembers(peers.subList(0, 1), peers.subList(1, 3)))
+      try (var voters = IndexVoters.connect(founders, TestGroup.PLAINTEXT)) {
+        assertThat(ids(voters)).containsExactly("r1");
+        voters.setVoters(peers.subList(0, 1), peers.subList(0, 2));
+        voters.setVoters(peers.subList(0, 1), peers.subList(0, 2));
+        assertThat(ids(voters)).containsExactly("r1", "r2");
+        assertThatThrownBy(() -> voters.setVoters(peers.subList(0, 1), peers.subList(1, 3)))
             .hasMessageContaining("were not changed, they are [r1, r2]");
       }
     }
@@ -362,15 +362,15 @@ public class MembersTest {
   void a_failed_change_is_reported_when_the_leader_has_given_it_up() throws Exception {
     try (var group = new TestGroup(folder, 3, SMALL)) {
       var initial = new IndexGroup(group.group.id(), group.group.peers().subList(0, 1));
-      group.open("r1", new ReplicaMembership.InitialMember(initial, "r1", TestGroup.PLAINTEXT));
-      group.open("r3", new ReplicaMembership.JoiningMember(group.group, "r3", TestGroup.PLAINTEXT));
+      group.open("r1", new ReplicaMode.InitialVoter(initial, "r1", TestGroup.PLAINTEXT));
+      group.open("r3", new ReplicaMode.JoiningVoter(group.group, "r3", TestGroup.PLAINTEXT));
       var peers = group.group.peers().stream().map(IndexGroup::raftPeer).toList();
-      try (var members = IndexMembers.connect(initial, TestGroup.PLAINTEXT)) {
-        assertThatThrownBy(() -> members.setMembers(peers.subList(0, 1), peers.subList(0, 2)))
+      try (var voters = IndexVoters.connect(initial, TestGroup.PLAINTEXT)) {
+        assertThatThrownBy(() -> voters.setVoters(peers.subList(0, 1), peers.subList(0, 2)))
             .hasMessageContaining("were not changed, they are [r1]")
             .hasMessageNotContaining("in progress");
-        members.add(group.group.peer("r3"));
-        assertThat(ids(members)).containsExactly("r1", "r3");
+        voters.add(group.group.peer("r3"));
+        assertThat(ids(voters)).containsExactly("r1", "r3");
       }
     }
   }
@@ -379,7 +379,7 @@ public class MembersTest {
   void a_replica_that_stands_still_for_seconds_is_added() throws Exception {
     try (var group = new TestGroup(folder, 2, SMALL)) {
       var founders = new IndexGroup(group.group.id(), group.group.peers().subList(0, 1));
-      group.open("r1", new ReplicaMembership.InitialMember(founders, "r1", TestGroup.PLAINTEXT));
+      group.open("r1", new ReplicaMode.InitialVoter(founders, "r1", TestGroup.PLAINTEXT));
       var joiner = ReplicaProcess.startJoining(group.folderOf("r2"), group.group, "r2");
       var peers = group.group.peers().stream().map(IndexGroup::raftPeer).toList();
       var timedOut = new CountDownLatch(1);
@@ -393,17 +393,17 @@ public class MembersTest {
             }
           };
       appender.start();
-      var log = (Logger) LoggerFactory.getLogger(IndexMembers.class);
+      var log = (Logger) LoggerFactory.getLogger(IndexVoters.class);
       log.setLevel(Level.INFO);
       log.addAppender(appender);
-      try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT);
+      try (var voters = IndexVoters.connect(founders, TestGroup.PLAINTEXT);
           var threads = Executors.newSingleThreadExecutor()) {
         assertThat(joiner.leads()).isFalse();
         joiner.signal("STOP");
         var change =
             threads.submit(
                 () -> {
-                  members.setMembers(peers.subList(0, 1), peers);
+                  voters.setVoters(peers.subList(0, 1), peers);
                   return null;
                 });
         assertThat(timedOut.await(1, TimeUnit.MINUTES))
@@ -411,7 +411,7 @@ public class MembersTest {
             .isTrue();
         joiner.signal("CONT");
         change.get(1, TimeUnit.MINUTES);
-        assertThat(ids(members)).containsExactly("r1", "r2");
+        assertThat(ids(voters)).containsExactly("r1", "r2");
       } finally {
         log.detachAppender(appender);
         joiner.kill();
@@ -425,8 +425,8 @@ public class MembersTest {
       boolean restarts, boolean isMoveOfPartition) throws Exception {
     try (var group = new TestGroup(folder, 2, IndexLimits.DEFAULT)) {
       var founders = new IndexGroup(group.group.id(), group.group.peers().subList(0, 1));
-      var joining = new ReplicaMembership.JoiningMember(group.group, "r2", TestGroup.PLAINTEXT);
-      group.open("r1", new ReplicaMembership.InitialMember(founders, "r1", TestGroup.PLAINTEXT));
+      var joining = new ReplicaMode.JoiningVoter(group.group, "r2", TestGroup.PLAINTEXT);
+      group.open("r1", new ReplicaMode.InitialVoter(founders, "r1", TestGroup.PLAINTEXT));
       group.leader();
       group.open("r2", joining);
       failToAddSecondReplica(group);
@@ -435,14 +435,14 @@ public class MembersTest {
         group.open("r2", joining);
       }
 
-      try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT)) {
-        assertThat(ids(members)).containsExactly("r1");
+      try (var voters = IndexVoters.connect(founders, TestGroup.PLAINTEXT)) {
+        assertThat(ids(voters)).containsExactly("r1");
         if (isMoveOfPartition) {
-          members.changeTo(members.lastSeen(), group.group.peers());
+          voters.changeTo(voters.lastSeen(), group.group.peers());
         } else {
-          members.add(group.group.peer("r2"));
+          voters.add(group.group.peer("r2"));
         }
-        assertThat(ids(members)).containsExactly("r1", "r2");
+        assertThat(ids(voters)).containsExactly("r1", "r2");
       }
       group.commonHash();
     }
@@ -471,12 +471,12 @@ public class MembersTest {
           "entries in the log of r2",
           () -> {
             try {
-              var reply = client.setMembers(peers.getFirst().getId(), peers.subList(0, 1), peers);
+              var reply = client.setVoters(peers.getFirst().getId(), peers.subList(0, 1), peers);
               assertThat(reply.isSuccess()).isFalse();
             } catch (IOException _) {
               // The leader has given r2 up.
             }
-            return memberships(group.replica("r2")).isEmpty() ? null : true;
+            return modes(group.replica("r2")).isEmpty() ? null : true;
           });
     } finally {
       CodeInjectionForTesting.remove(ENTRIES_APPENDED);
@@ -488,23 +488,22 @@ public class MembersTest {
   void a_change_on_which_the_leader_still_works_is_awaited() {
     var working = new ReconfigurationInProgressException("in progress");
     var repeated = new RaftRetryFailureException(null, 8, RetryPolicies.noRetry(), working);
-    assertThat(IndexMembers.retryTime(repeated)).isGreaterThan(Duration.ofMinutes(10));
+    assertThat(IndexVoters.retryTime(repeated)).isGreaterThan(Duration.ofMinutes(10));
   }
 
   @Test
-  void the_members_are_found_after_all_configured_ones_were_replaced() throws Exception {
+  void the_voters_are_found_after_all_configured_ones_were_replaced() throws Exception {
     try (var group = new TestGroup(folder, 2, SMALL)) {
       var founders = new IndexGroup(group.group.id(), group.group.peers().subList(0, 1));
-      group.open("r1", new ReplicaMembership.InitialMember(founders, "r1", TestGroup.PLAINTEXT));
-      try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT);
-          var others = IndexMembers.connect(founders, TestGroup.PLAINTEXT)) {
-        group.open(
-            "r2", new ReplicaMembership.JoiningMember(group.group, "r2", TestGroup.PLAINTEXT));
+      group.open("r1", new ReplicaMode.InitialVoter(founders, "r1", TestGroup.PLAINTEXT));
+      try (var voters = IndexVoters.connect(founders, TestGroup.PLAINTEXT);
+          var others = IndexVoters.connect(founders, TestGroup.PLAINTEXT)) {
+        group.open("r2", new ReplicaMode.JoiningVoter(group.group, "r2", TestGroup.PLAINTEXT));
         others.add(group.group.peer("r2"));
-        assertThat(ids(members)).containsExactly("r1", "r2");
+        assertThat(ids(voters)).containsExactly("r1", "r2");
         others.remove("r1");
         group.stop("r1");
-        assertThat(ids(members)).containsExactly("r2");
+        assertThat(ids(voters)).containsExactly("r2");
       }
     }
   }
@@ -514,21 +513,21 @@ public class MembersTest {
     try (var group = new TestGroup(folder, 5, SMALL)) {
       var founders = new IndexGroup(group.group.id(), group.group.peers().subList(0, 1));
       var fourth = group.group.peer("r4");
-      group.open("r1", new ReplicaMembership.InitialMember(founders, "r1", TestGroup.PLAINTEXT));
+      group.open("r1", new ReplicaMode.InitialVoter(founders, "r1", TestGroup.PLAINTEXT));
       try (var remote = group.connect();
-          var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT)) {
+          var voters = IndexVoters.connect(founders, TestGroup.PLAINTEXT)) {
         var bucket = GroupTest.bucket(remote);
         fill(remote, bucket, "one", 100);
-        assertThat(ids(members)).containsExactly("r1");
-        assertThatThrownBy(() -> members.add(group.group.peer("r2")))
+        assertThat(ids(voters)).containsExactly("r1");
+        assertThatThrownBy(() -> voters.add(group.group.peer("r2")))
             .hasMessageContaining("no response")
             .hasMessageContaining("start it first");
         for (var id : List.of("r2", "r3")) {
-          group.open(id, new ReplicaMembership.JoiningMember(group.group, id, TestGroup.PLAINTEXT));
-          members.add(group.group.peer(id));
+          group.open(id, new ReplicaMode.JoiningVoter(group.group, id, TestGroup.PLAINTEXT));
+          voters.add(group.group.peer(id));
           fill(remote, bucket, id, 5);
         }
-        assertThat(ids(members)).containsExactly("r1", "r2", "r3");
+        assertThat(ids(voters)).containsExactly("r1", "r2", "r3");
         group.commonHash();
 
         // A replica that lost its folder is replaced by one with another id.
@@ -536,12 +535,11 @@ public class MembersTest {
         group.stop(removed);
         Folders.delete(group.folderOf(removed));
         assertThat(Files.exists(group.folderOf(removed))).isFalse();
-        group.open(
-            "r4", new ReplicaMembership.JoiningMember(group.group, "r4", TestGroup.PLAINTEXT));
-        members.replace(removed, fourth);
+        group.open("r4", new ReplicaMode.JoiningVoter(group.group, "r4", TestGroup.PLAINTEXT));
+        voters.replace(removed, fourth);
         var now = new ArrayList<>(List.of("r1", "r2", "r3", "r4"));
         now.remove(removed);
-        assertThat(ids(members)).containsExactlyElementsOf(now);
+        assertThat(ids(voters)).containsExactlyElementsOf(now);
         fill(remote, bucket, "moved", 5);
         group.commonHash();
 
@@ -549,15 +547,15 @@ public class MembersTest {
         var offline = group.follower();
         group.stop(offline);
         var present = now.stream().filter(id -> !id.equals(offline)).toList();
-        assertThatThrownBy(() -> members.remove(present.getFirst()))
+        assertThatThrownBy(() -> voters.remove(present.getFirst()))
             .hasMessageContaining("is no majority");
-        members.remove(offline);
-        assertThatThrownBy(() -> members.remove("r9")).hasMessageContaining("unknown replica r9");
-        assertThatThrownBy(() -> members.add(group.group.peer(present.getFirst())))
-            .hasMessageContaining("is already a member");
+        voters.remove(offline);
+        assertThatThrownBy(() -> voters.remove("r9")).hasMessageContaining("unknown replica r9");
+        assertThatThrownBy(() -> voters.add(group.group.peer(present.getFirst())))
+            .hasMessageContaining("is already a voter");
         fill(remote, bucket, "two", 5);
         group.commonHash();
-        assertThat(ids(members)).containsExactlyElementsOf(present);
+        assertThat(ids(voters)).containsExactlyElementsOf(present);
         assertThat(group.panics).isEmpty();
       }
     }

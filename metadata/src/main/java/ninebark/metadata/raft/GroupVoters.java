@@ -10,13 +10,13 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * The members of a Raft group.
+ * The voters of a Raft group.
  *
  * @param previous those before a change that is not finished; empty otherwise
  */
-public record GroupMembers(Set<RaftPeerId> current, Set<RaftPeerId> previous) {
-  public static GroupMembers of(RaftConfiguration configuration) {
-    return new GroupMembers(
+public record GroupVoters(Set<RaftPeerId> current, Set<RaftPeerId> previous) {
+  public static GroupVoters of(RaftConfiguration configuration) {
+    return new GroupVoters(
         ids(configuration.getCurrentPeers()), ids(configuration.getPreviousPeers()));
   }
 

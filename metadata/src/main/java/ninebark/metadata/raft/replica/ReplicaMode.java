@@ -8,13 +8,13 @@ import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.transport.IndexTransport;
 
 /** The way in which a replica belongs to its Raft group. */
-public sealed interface ReplicaMembership {
+public sealed interface ReplicaMode {
   /**
    * The only replica, without a network.
    *
    * @param mirrors its mirrors on other disks, if there may be some
    */
-  record Standalone(Optional<IndexMirrors> mirrors) implements ReplicaMembership {
+  record Standalone(Optional<IndexMirrors> mirrors) implements ReplicaMode {
     public Standalone() {
       this(Optional.empty());
     }
@@ -24,8 +24,8 @@ public sealed interface ReplicaMembership {
   default String replicaId() {
     return switch (this) {
       case Standalone _ -> IndexFolder.STANDALONE_ID;
-      case InitialMember(var _, var self, var _) -> self;
-      case JoiningMember(var _, var self, var _) -> self;
+      case InitialVoter(var _, var self, var _) -> self;
+      case JoiningVoter(var _, var self, var _) -> self;
     };
   }
 
@@ -33,8 +33,8 @@ public sealed interface ReplicaMembership {
   default UUID groupId() {
     return switch (this) {
       case Standalone _ -> UUID.randomUUID();
-      case InitialMember(var group, var _, var _) -> group.id();
-      case JoiningMember(var group, var _, var _) -> group.id();
+      case InitialVoter(var group, var _, var _) -> group.id();
+      case JoiningVoter(var group, var _, var _) -> group.id();
     };
   }
 
@@ -55,17 +55,17 @@ public sealed interface ReplicaMembership {
 
   /**
    * A replica that creates the index together with others; all of them start with the same group.
-   * Later starts use the same value, but then the members in the log count.
+   * Later starts use the same value, but then the voters in the log count.
    *
    * @param self this replica's id
    */
-  record InitialMember(IndexGroup group, String self, IndexTransport transport)
-      implements ReplicaMembership {}
+  record InitialVoter(IndexGroup group, String self, IndexTransport transport)
+      implements ReplicaMode {}
 
   /**
-   * A replica that starts empty and joins when {@code IndexMembers} adds it. It does not vote
-   * before it has caught up.
+   * A replica that starts empty and joins when {@code IndexVoters} adds it. It does not vote before
+   * it has caught up.
    */
-  record JoiningMember(IndexGroup group, String self, IndexTransport transport)
-      implements ReplicaMembership {}
+  record JoiningVoter(IndexGroup group, String self, IndexTransport transport)
+      implements ReplicaMode {}
 }

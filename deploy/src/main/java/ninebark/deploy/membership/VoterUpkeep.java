@@ -14,8 +14,8 @@ import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.metadata.raft.client.IndexMembers;
-import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.client.IndexVoters;
+import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: one of its own, because adding a replica lasts until it has received the index.
  */
-public final class IndexVoter implements Worker.Owner, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(IndexVoter.class);
+public final class VoterUpkeep implements Worker.Owner, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(VoterUpkeep.class);
   private static final Duration INTERVAL = Duration.ofSeconds(3);
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(5);
   private static final int ATTEMPTS_PER_WARNING = 12;
@@ -44,7 +44,7 @@ public final class IndexVoter implements Worker.Owner, AutoCloseable {
   /** The list with which this machine's replica needed no change. */
   private Optional<Machines> settled = Optional.empty();
 
-  public IndexVoter(Member member) {
+  public VoterUpkeep(Member member) {
     this.member = member;
     loop = new BackgroundLoop("index voters", Cost.CONSTANT, INTERVAL, this::run);
   }
@@ -57,7 +57,7 @@ public final class IndexVoter implements Worker.Owner, AutoCloseable {
    * when an operator has recovered the index. Only then are its mirrors given up. Meanwhile the
    * machine serves its disks, which {@code ninebark recover index} needs.
    */
-  public static ReplicaMembership awaitMembership(
+  public static ReplicaMode awaitMode(
       Member member, DataFolder folder, NinebarkConfig config, RocksMemory memory)
       throws IOException {
     if (DiskFolders.hasReturned(folder, config) && member.machines().voterCount() > 2) {
@@ -76,8 +76,8 @@ public final class IndexVoter implements Worker.Owner, AutoCloseable {
     var replicas = member.identity().replicas();
     var name = member.self().name();
     return FirstMember.isMarked(folder.index())
-        ? replicas.singleMember(name)
-        : new ReplicaMembership.JoiningMember(replicas.group(), name, replicas.transport());
+        ? replicas.singleVoter(name)
+        : new ReplicaMode.JoiningVoter(replicas.group(), name, replicas.transport());
   }
 
   /**
@@ -120,7 +120,7 @@ public final class IndexVoter implements Worker.Owner, AutoCloseable {
 
   private static void awaitLeader(Member member, Path index) throws IOException {
     for (int attempt = 0; !FirstMember.isMarked(index); attempt++) {
-      try (var others = member.identity().replicas().members()) {
+      try (var others = member.identity().replicas().voters()) {
         if (others.list(LEADER_TIMEOUT).stream()
             .noneMatch(one -> one.isLeader() && one.id().equals(member.self().name()))) {
           return;
@@ -163,7 +163,7 @@ public final class IndexVoter implements Worker.Owner, AutoCloseable {
   private Duration run() throws IOException {
     var own = member.file().get();
     if (!settled.equals(Optional.of(own.machines()))) {
-      try (var replicas = member.identity().replicas().members()) {
+      try (var replicas = member.identity().replicas().voters()) {
         if (own.machines().shouldVote(own.self(), voters(replicas))) {
           LOG.info("the index replica of this machine receives the index");
           replicas.add(own.self().replica());
@@ -175,8 +175,8 @@ public final class IndexVoter implements Worker.Owner, AutoCloseable {
     return INTERVAL;
   }
 
-  static Set<String> voters(IndexMembers replicas) throws IOException {
-    return replicas.list().stream().map(IndexMembers.Member::id).collect(Collectors.toSet());
+  static Set<String> voters(IndexVoters replicas) throws IOException {
+    return replicas.list().stream().map(IndexVoters.Voter::id).collect(Collectors.toSet());
   }
 
   @Override
