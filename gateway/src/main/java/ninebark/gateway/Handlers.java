@@ -7,7 +7,7 @@ import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
@@ -85,7 +85,7 @@ record Handlers(
    */
   S3Response run(Operation handler, S3Request request) throws IOException {
     try (var _ = request.memory()) {
-      boolean isCopy = request.headers().has(ReplicaHeader.NAME);
+      boolean isCopy = request.headers().has(ReplicationHeader.NAME);
       // An operation on a bucket authorizes the sender for each key in its body.
       if ((isCopy && request.objectKey().isPresent())
           || new LeadingSlashes(backend).areKeptForMigration(request)) {
@@ -121,7 +121,7 @@ record Handlers(
           case COPY_OBJECT, RESTORE_VERSIONS -> Change.Kind.COPY;
           default -> Change.Kind.PUT;
         },
-        ReplicaHeader.isFromSite(request.headers()));
+        ReplicationHeader.isFromSite(request.headers()));
   }
 
   private boolean mayLearn(S3Request request, S3Exception refused) throws IOException {

@@ -12,8 +12,8 @@ import ninebark.storagenode.record.Since;
  * @param isReplica true for a copy that replication made. Clients may write to both stores, so it
  *     takes its place among the versions by its time. All others must be newer than the versions
  *     here.
- * @param place overrides the time of a replica. A restore sets it, because it knows the order of
- *     the versions, which their times do not show after a wrong clock
+ * @param place overrides the time of a replicated version. A restore sets it, because it knows the
+ *     order of the versions, which their times do not show after a wrong clock
  */
 public record ImportedVersion(
     VersionId id, Instant lastModified, boolean isReplica, @Since(2) Optional<Place> place) {

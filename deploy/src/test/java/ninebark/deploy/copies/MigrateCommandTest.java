@@ -22,7 +22,7 @@ import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.PartUpload;
 import ninebark.deploy.fixture.StoreProcess;
 import ninebark.deploy.fixture.TestStore;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -178,7 +178,7 @@ class MigrateCommandTest {
             r.bucket("ended")
                 .key("key")
                 .retention(lock -> lock.mode("COMPLIANCE").retainUntilDate(until))
-                .overrideConfiguration(o -> o.putHeader(ReplicaHeader.NAME, "true")));
+                .overrideConfiguration(o -> o.putHeader(ReplicationHeader.NAME, "true")));
 
     assertThat(migrate()).startsWith("0");
 

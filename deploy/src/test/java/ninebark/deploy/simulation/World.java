@@ -104,7 +104,7 @@ final class World {
   private final boolean isCopiedBack;
 
   /** Present once a bucket is replicated in one direction. */
-  private Optional<ReplicaBucket> target = Optional.empty();
+  private Optional<TargetOfReplication> target = Optional.empty();
 
   private Optional<Clients> clients = Optional.empty();
   private Optional<String> lastProblem = Optional.empty();
@@ -189,7 +189,7 @@ final class World {
       clientHost.run("client-" + number, () -> clients().run(maxPause.multipliedBy(calmness)));
     }
     if (isReplicated && !isCopiedBack) {
-      target = Optional.of(new ReplicaBucket(clients(), faults::isOver));
+      target = Optional.of(new TargetOfReplication(clients(), faults::isOver));
       clientHost.run("status", this::checkStatus);
     }
     clientHost.run(
@@ -333,7 +333,7 @@ final class World {
   }
 
   /** Causes a fault at the target of replication, unless clients write there too. */
-  void onTarget(ReplicaBucket.Fault fault) {
+  void onTarget(TargetOfReplication.Fault fault) {
     target.ifPresent(bucket -> clientHost.run("fault of the target", () -> bucket.cause(fault)));
   }
 

@@ -11,7 +11,7 @@ import java.util.Optional;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.protocol.document.MfaDelete;
 import ninebark.gateway.protocol.document.ReplicationDocument;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.parameter.ImportHeaders;
 import ninebark.gateway.s3.targets.Bandwidth;
@@ -316,7 +316,8 @@ class BucketReplicationTest {
     }
 
     var later = ImportHeaders.LAST_MODIFIED + ": 2126-12-24T18:30:00Z";
-    assertThat(http.put(BUCKET + "/key", "other", later, ReplicaHeader.NAME + ": true").status())
+    assertThat(
+            http.put(BUCKET + "/key", "other", later, ReplicationHeader.NAME + ": true").status())
         .isEqualTo(409);
     assertThat(http.delete(BUCKET + "/key", later).status()).isEqualTo(409);
 
@@ -342,7 +343,7 @@ class BucketReplicationTest {
         http.putSlowly(
             BUCKET + "/in/key",
             "text",
-            ReplicaHeader.NAME + ": true",
+            ReplicationHeader.NAME + ": true",
             () -> http.put(TARGET, rules(arn, "")));
 
     assertThat(response.status()).isEqualTo(200);

@@ -22,9 +22,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.TestStore;
-import ninebark.gateway.protocol.replica.ReplicaFormat;
-import ninebark.gateway.protocol.replica.ReplicaRecord;
-import ninebark.gateway.protocol.replica.ReplicaRecord.Body;
+import ninebark.gateway.protocol.replication.ReplicationFormat;
+import ninebark.gateway.protocol.replication.ReplicationRecord;
+import ninebark.gateway.protocol.replication.ReplicationRecord.Body;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Checksum;
@@ -82,10 +82,10 @@ class StoreVersionsTest {
     ObjectLock lock = ObjectLock.NONE;
   }
 
-  private static ReplicaRecord.Version version(Consumer<Draft> change) {
+  private static ReplicationRecord.Version version(Consumer<Draft> change) {
     var it = new Draft();
     change.accept(it);
-    return new ReplicaRecord.Version(
+    return new ReplicationRecord.Version(
         new VersionName(new ObjectKey(it.key), it.id),
         it.time,
         it.body,
@@ -98,12 +98,12 @@ class StoreVersionsTest {
         it.lock);
   }
 
-  private static ReplicaRecord whole(Consumer<Draft> change) {
-    return new ReplicaRecord.Whole(version(change));
+  private static ReplicationRecord whole(Consumer<Draft> change) {
+    return new ReplicationRecord.Whole(version(change));
   }
 
-  private static ReplicaRecord marker(String key) {
-    return new ReplicaRecord.Marker(new VersionName(new ObjectKey(key), ID), TIME);
+  private static ReplicationRecord marker(String key) {
+    return new ReplicationRecord.Marker(new VersionName(new ObjectKey(key), ID), TIME);
   }
 
   private static Body body(byte[] bytes) {
@@ -139,7 +139,7 @@ class StoreVersionsTest {
   /** Returns the number of stored records, or the error. */
   private String send(SignedHttp sender, byte[] encoded, byte[] bytes, String... more) {
     var lines = new ArrayList<>(List.of(more));
-    lines.addAll(ReplicaFormat.headers(encoded).toString().lines().toList());
+    lines.addAll(ReplicationFormat.headers(encoded).toString().lines().toList());
     var body = new ByteArrayOutputStream();
     body.writeBytes(encoded);
     body.writeBytes(bytes);
@@ -148,7 +148,7 @@ class StoreVersionsTest {
             "POST", bucket + "?store-versions", body.toByteArray(), lines.toArray(String[]::new));
     // An error may repeat a key with characters that the XML parser refuses.
     return response.status() == 200
-        ? response.element(ReplicaFormat.STORED)
+        ? response.element(ReplicationFormat.STORED)
         : response.status() + response.text().replaceFirst("(?s).*?<Code>(.*?)</Code>.*", " $1");
   }
 
@@ -158,7 +158,7 @@ class StoreVersionsTest {
     var file = new byte[3 << 19];
     var encoded = encode(whole(it -> it.body = body(file)));
     var body = Arrays.copyOf(encoded, encoded.length + file.length);
-    var headers = new ArrayList<>(ReplicaFormat.headers(encoded).toString().lines().toList());
+    var headers = new ArrayList<>(ReplicationFormat.headers(encoded).toString().lines().toList());
     headers.add("x-amz-content-sha256: UNSIGNED-PAYLOAD");
     var deny =
         """
@@ -189,18 +189,18 @@ class StoreVersionsTest {
     assertThat(http.get(bucket + "/key").status()).isEqualTo(404);
   }
 
-  private static byte[] encode(ReplicaRecord... all) {
-    return ReplicaFormat.encode(new ReplicaFormat.Records(List.of(all), true));
+  private static byte[] encode(ReplicationRecord... all) {
+    return ReplicationFormat.encode(new ReplicationFormat.Records(List.of(all), true));
   }
 
-  private String send(byte[] bytes, ReplicaRecord... all) {
+  private String send(byte[] bytes, ReplicationRecord... all) {
     return send(http, encode(all), bytes);
   }
 
-  private String offer(ReplicaRecord offered) {
+  private String offer(ReplicationRecord offered) {
     return send(
         http,
-        ReplicaFormat.encode(new ReplicaFormat.Records(List.of(offered), false)),
+        ReplicationFormat.encode(new ReplicationFormat.Records(List.of(offered), false)),
         new byte[0]);
   }
 
@@ -225,7 +225,7 @@ class StoreVersionsTest {
     assertThat(replica.header("x-amz-replication-status")).isEqualTo("REPLICA");
   }
 
-  static Stream<ReplicaRecord> hostileRecords() {
+  static Stream<ReplicationRecord> hostileRecords() {
     var ordinary = version(_ -> {});
     var part = new Command.CompletedPart(1, ETAG);
     return Stream.of(
@@ -254,18 +254,18 @@ class StoreVersionsTest {
             it -> it.tags = IntStream.range(0, 11).mapToObj(at -> new Tag("t" + at, "")).toList()),
         whole(it -> it.grants = List.of(new Grant("", Grant.Permission.READ))),
         whole(it -> it.grants = Collections.nCopies(101, new Grant("a", Grant.Permission.READ))),
-        new ReplicaRecord.Marker(ordinary.name(), Instant.MAX),
-        new ReplicaRecord.Part(ordinary, 0, body(TEXT)),
-        new ReplicaRecord.Part(ordinary, 1, new Body(new ETag("no hex"), 4, List.of())),
-        new ReplicaRecord.Assembly(ordinary, List.of()),
-        new ReplicaRecord.Assembly(ordinary, Collections.nCopies(10_001, part)),
-        new ReplicaRecord.Annotation(ordinary.name(), "a\0b", body(TEXT)),
-        new ReplicaRecord.Annotation(ordinary.name(), "a", new Body(ETAG, 2 << 20, List.of())));
+        new ReplicationRecord.Marker(ordinary.name(), Instant.MAX),
+        new ReplicationRecord.Part(ordinary, 0, body(TEXT)),
+        new ReplicationRecord.Part(ordinary, 1, new Body(new ETag("no hex"), 4, List.of())),
+        new ReplicationRecord.Assembly(ordinary, List.of()),
+        new ReplicationRecord.Assembly(ordinary, Collections.nCopies(10_001, part)),
+        new ReplicationRecord.Annotation(ordinary.name(), "a\0b", body(TEXT)),
+        new ReplicationRecord.Annotation(ordinary.name(), "a", new Body(ETAG, 2 << 20, List.of())));
   }
 
   @ParameterizedTest(name = "{index}")
   @MethodSource("hostileRecords")
-  void a_record_that_no_request_could_store_is_refused(ReplicaRecord hostile) {
+  void a_record_that_no_request_could_store_is_refused(ReplicationRecord hostile) {
     assertThat(send(hostile.bytes().isPresent() ? TEXT : new byte[0], hostile)).startsWith("400 ");
 
     assertThat(versionCount()).isZero();
@@ -285,10 +285,10 @@ class StoreVersionsTest {
             });
     var records =
         List.of(
-            new ReplicaRecord.Whole(full),
-            new ReplicaRecord.Assembly(full, List.of(new Command.CompletedPart(1, ETAG))),
-            new ReplicaRecord.Part(full, 1, body(TEXT)),
-            new ReplicaRecord.Annotation(full.name(), "name", body(TEXT)),
+            new ReplicationRecord.Whole(full),
+            new ReplicationRecord.Assembly(full, List.of(new Command.CompletedPart(1, ETAG))),
+            new ReplicationRecord.Part(full, 1, body(TEXT)),
+            new ReplicationRecord.Annotation(full.name(), "name", body(TEXT)),
             marker("key"));
     for (int round = 0; round < 500; round++) {
       var sent = records.get(round % records.size());
@@ -310,7 +310,7 @@ class StoreVersionsTest {
   void the_signature_covers_the_records_of_a_streamed_body() {
     var unsigned = "x-amz-content-sha256: UNSIGNED-PAYLOAD";
     var lines =
-        new ArrayList<>(ReplicaFormat.headers(encode(marker("a"))).toString().lines().toList());
+        new ArrayList<>(ReplicationFormat.headers(encode(marker("a"))).toString().lines().toList());
     lines.add(unsigned);
 
     var forged =
@@ -498,14 +498,14 @@ class StoreVersionsTest {
     var tagged = version(it -> it.tags = List.of(new Tag("a", "b")));
     var parts = List.of(new Command.CompletedPart(7, ETAG));
     for (var version : List.of(old, tagged)) {
-      var part = new ReplicaRecord.Part(version, 7, body(TEXT));
-      assertThat(offer(new ReplicaRecord.Assembly(version, parts))).isEqualTo("0");
+      var part = new ReplicationRecord.Part(version, 7, body(TEXT));
+      assertThat(offer(new ReplicationRecord.Assembly(version, parts))).isEqualTo("0");
       assertThat(offer(part)).isEqualTo("0");
       assertThat(send(TEXT, part)).isEqualTo("1");
       assertThat(offer(part)).isEqualTo("1");
     }
 
-    assertThat(offer(new ReplicaRecord.Assembly(tagged, parts))).isEqualTo("1");
+    assertThat(offer(new ReplicationRecord.Assembly(tagged, parts))).isEqualTo("1");
 
     assertThat(http.get(bucket + "/key").text()).isEqualTo("text");
     assertThat(http.head(bucket + "/key").header("x-amz-tagging-count")).isEqualTo("1");

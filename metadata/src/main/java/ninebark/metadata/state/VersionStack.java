@@ -93,12 +93,12 @@ final class VersionStack {
   }
 
   /**
-   * Returns true if a version of another store can be added. A replica can unless it is here
-   * already; it is ordered by its time, so the last writer wins. All others are added as the newest
-   * one. The newest version must not be newer, because it was written here, or was imported before.
-   * In a bucket with an origin, every change here is newer, whatever the clocks of both stores say.
-   * In a replicated bucket, a null version replaces the one before it, also if the other store's
-   * clock went back.
+   * Returns true if a version of another store can be added. A replicated version can unless it is
+   * here already; it is ordered by its time, so the last writer wins. All others are added as the
+   * newest one. The newest version must not be newer, because it was written here, or was imported
+   * before. In a bucket with an origin, every change here is newer, whatever the clocks of both
+   * stores say. In a replicated bucket, a null version replaces the one before it, also if the
+   * other store's clock went back.
    */
   boolean accepts(ImportedVersion imported) {
     if (imported.id().equals(VersionId.NULL) && isNullVersionProtected()) {
@@ -174,9 +174,9 @@ final class VersionStack {
         : List.of();
   }
 
-  /** Removes the null version in VERSIONS, if a replica replaces it. */
-  private void removeNullBefore(VersionId replica) {
-    if (replica.equals(VersionId.NULL)) {
+  /** Removes the null version in VERSIONS, if a replicated version replaces it. */
+  private void removeNullBefore(VersionId arriving) {
+    if (arriving.equals(VersionId.NULL)) {
       versions.nullInVersions().ifPresent(this::removeFromVersions);
     }
   }
@@ -190,7 +190,8 @@ final class VersionStack {
     long next = newer.getLast().number();
     long previous = versions.newestInVersions(next).map(StoredVersion::number).orElse(0L);
     if (next - previous > 1) {
-      // Replicas mostly arrive in the order of their times, so the room for later ones is above.
+      // Replicated versions mostly arrive in the order of their times, so the room for later ones
+      // is above.
       return previous + 1;
     }
     long free = batch.nextContent();

@@ -102,7 +102,7 @@ public record ReplicationDocument(List<Rule> rules) {
    * @param copiesMarkers true to copy delete markers
    * @param copiesDeletions true to delete versions in the destination that are deleted here
    * @param copiesExisting true to copy objects from before the rule
-   * @param copiesChangesOfReplicas true to copy changes of tags and locks of objects that another
+   * @param hasReplicaModifications true to copy changes of tags and locks of objects that another
    *     store has copied to here
    * @param destination ARN of the target
    * @param storageClass of the copies; empty for that of the object
@@ -116,7 +116,7 @@ public record ReplicationDocument(List<Rule> rules) {
       boolean copiesMarkers,
       boolean copiesDeletions,
       boolean copiesExisting,
-      boolean copiesChangesOfReplicas,
+      boolean hasReplicaModifications,
       String destination,
       Optional<String> storageClass) {
     public Rule {

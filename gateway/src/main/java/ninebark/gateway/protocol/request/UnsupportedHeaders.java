@@ -140,10 +140,10 @@ public final class UnsupportedHeaders {
               S3Operation.COMPLETE_MULTIPART_UPLOAD,
               S3Operation.DELETE_OBJECT));
     }
-    supportedBy.put(ReplicaHeader.RECORDS_DIGEST, Set.of(S3Operation.STORE_VERSIONS));
+    supportedBy.put(ReplicationHeader.RECORDS_DIGEST, Set.of(S3Operation.STORE_VERSIONS));
     supportedBy.put(AccountHeader.NAME, EnumSet.allOf(S3Operation.class));
     supportedBy.put(
-        ReplicaHeader.NAME,
+        ReplicationHeader.NAME,
         Set.of(
             S3Operation.STORE_VERSIONS,
             S3Operation.PUT_OBJECT,

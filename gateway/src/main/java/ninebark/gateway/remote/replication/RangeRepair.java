@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import ninebark.gateway.client.S3Client;
-import ninebark.gateway.protocol.replica.ReplicaFormat;
+import ninebark.gateway.protocol.replication.ReplicationFormat;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.targets.ComparisonFormat;
 import ninebark.gateway.s3.targets.ComparisonFormat.Answer;
@@ -157,8 +157,9 @@ record RangeRepair(
           threads.start(() -> attempt(version.name(), () -> send(version, answer), failures));
         }
       }
-      for (int first = 0; first < small.size(); first += ReplicaFormat.MAX_RECORDS) {
-        var group = small.subList(first, Math.min(small.size(), first + ReplicaFormat.MAX_RECORDS));
+      for (int first = 0; first < small.size(); first += ReplicationFormat.MAX_RECORDS) {
+        var group =
+            small.subList(first, Math.min(small.size(), first + ReplicationFormat.MAX_RECORDS));
         threads.start(() -> sendGroup(group, failures));
       }
       threads.finish();

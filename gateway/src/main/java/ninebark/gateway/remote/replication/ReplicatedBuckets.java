@@ -24,7 +24,7 @@ import ninebark.metadata.Versioning;
 /** Enables and disables replication per bucket. Threads: safe. */
 public final class ReplicatedBuckets {
   /** Id of the rules that replicate whole buckets to a second site. */
-  static final String REPLICA_RULE = "ninebark-replicate";
+  static final String REPLICATION_RULE = "ninebark-replicate";
 
   private final Index index;
   private final ReplicationTargets targets;
@@ -159,7 +159,7 @@ public final class ReplicatedBuckets {
         </ReplicaModifications></SourceSelectionCriteria>\
         <Filter><Prefix></Prefix></Filter><Destination><Bucket>%s</Bucket></Destination></Rule>\
         """
-            .formatted(REPLICA_RULE, target.arn())
+            .formatted(REPLICATION_RULE, target.arn())
             .getBytes(StandardCharsets.UTF_8));
   }
 

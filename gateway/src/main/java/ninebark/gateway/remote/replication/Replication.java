@@ -25,7 +25,7 @@ import ninebark.gateway.events.feed.ResyncSteps;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.remote.copy.BucketCopier;
 import ninebark.gateway.remote.copy.BucketSetting;
 import ninebark.gateway.remote.copy.Throttle;
@@ -263,7 +263,7 @@ public final class Replication implements Consumers {
     if (rules(pair.bucket()).rules().stream()
         .anyMatch(
             rule ->
-                rule.id().equals(ReplicatedBuckets.REPLICA_RULE)
+                rule.id().equals(ReplicatedBuckets.REPLICATION_RULE)
                     && rule.destination().equals(pair.target().arn()))) {
       var _ = createBucket(current(pair), pair.target(), true);
     }
@@ -308,7 +308,7 @@ public final class Replication implements Consumers {
               bucket,
               new VersionStatuses(index, bucket.id(), arn, rules, own.refused()),
               targetBucket(pair),
-              replica(new BucketPair(bucket, pair.target()), rules, own, _ -> {}),
+              replicator(new BucketPair(bucket, pair.target()), rules, own, _ -> {}),
               count.refused(),
               InstantSource.system()));
     } finally {
@@ -331,15 +331,15 @@ public final class Replication implements Consumers {
     }
   }
 
-  private BucketReplica replica(
+  private BucketReplicator replicator(
       BucketPair pair,
       ReplicationDocument rules,
       ReplicationProgress.Count count,
-      BucketReplica.Resync resync)
+      BucketReplicator.Resync resync)
       throws IOException, InterruptedException {
     var target = pair.target();
     var connection = connect(target);
-    return new BucketReplica(
+    return new BucketReplicator(
         index,
         pair.bucket(),
         target,
@@ -413,7 +413,7 @@ public final class Replication implements Consumers {
     try {
       var pair = new BucketPair(bucket, target);
       var count = targets.progress().of(bucket.id(), name);
-      var consumer = replica(pair, document, count, gaps -> resync(pair, gaps, steps));
+      var consumer = replicator(pair, document, count, gaps -> resync(pair, gaps, steps));
       return catchUp.throttle(new CatchUp.Recipient(bucket.id(), name), consumer);
     } catch (InterruptedException stopping) {
       throw interrupted(stopping);
@@ -468,7 +468,7 @@ public final class Replication implements Consumers {
       throws IOException, InterruptedException {
     return client
         .send("HEAD", path, Headers.EMPTY, BodyHandlers.discarding())
-        .header(ReplicaHeader.NAME)
+        .header(ReplicationHeader.NAME)
         .isPresent();
   }
 
@@ -550,12 +550,12 @@ public final class Replication implements Consumers {
     }
   }
 
-  /** Sends a request that changes nothing, but requires the right to write replicas. */
+  /** Sends a request that changes nothing, but requires the right to write replicated versions. */
   private static void requireRight(S3Client client, String path)
       throws IOException, InterruptedException {
     try {
       var upload = path + "/replication-test?uploadId=none";
-      var _ = client.send("DELETE", upload, ReplicaHeader.VALUE, BodyHandlers.discarding());
+      var _ = client.send("DELETE", upload, ReplicationHeader.VALUE, BodyHandlers.discarding());
     } catch (S3Client.RequestRefusedException refused) {
       if (refused.status() != NOT_FOUND) {
         throw refused;

@@ -164,7 +164,7 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
       var rule = Optional.ofNullable(active.get(target.arn()));
       if (rule.isPresent()) {
         // The rules of S3's clients replicate only objects.
-        if (rule.get().optional("ID").filter(ReplicatedBuckets.REPLICA_RULE::equals).isPresent()
+        if (rule.get().optional("ID").filter(ReplicatedBuckets.REPLICATION_RULE::equals).isPresent()
             && !bucket.isHeld()) {
           hasSucceeded &= replication.copySettings(bucket, target);
         }

@@ -14,18 +14,18 @@ import ninebark.gateway.client.S3Client;
 import ninebark.gateway.client.StreamedBody;
 import ninebark.gateway.events.feed.ChangeRefusedException;
 import ninebark.gateway.http.error.S3Exception;
-import ninebark.gateway.protocol.replica.ReplicaFormat;
-import ninebark.gateway.protocol.replica.ReplicaFormat.Records;
-import ninebark.gateway.protocol.replica.ReplicaRecord;
-import ninebark.gateway.protocol.replica.ReplicaRecord.Body;
-import ninebark.gateway.protocol.replica.ReplicaRecord.Version;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.replication.ReplicationFormat;
+import ninebark.gateway.protocol.replication.ReplicationFormat.Records;
+import ninebark.gateway.protocol.replication.ReplicationRecord;
+import ninebark.gateway.protocol.replication.ReplicationRecord.Body;
+import ninebark.gateway.protocol.replication.ReplicationRecord.Version;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.s3.backend.EncryptionContext;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.ObjectKeys;
 import ninebark.gateway.s3.backend.StoredBytes;
-import ninebark.gateway.s3.parameter.ReplicaCheck;
+import ninebark.gateway.s3.parameter.ReplicationCheck;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.metadata.AnnotationInfo;
 import ninebark.metadata.Bucket;
@@ -77,7 +77,7 @@ record VersionSender(
   private static final int PARTS_PER_LOOKUP = 1000;
 
   /** A record, and the place of its bytes. */
-  record Outgoing(ReplicaRecord sent, StoredBytes stored, Optional<Content> content) {
+  record Outgoing(ReplicationRecord sent, StoredBytes stored, Optional<Content> content) {
     long length() {
       return sent.bytes().map(Body::length).orElse(0L);
     }
@@ -107,15 +107,15 @@ record VersionSender(
 
   /** Returns the record of a {@linkplain #isSmall small} version. */
   Outgoing small(Query.StoredObject object, String storageClass) {
-    var whole = new ReplicaRecord.Whole(version(object.info(), storageClass, Optional.empty()));
+    var whole = new ReplicationRecord.Whole(version(object.info(), storageClass, Optional.empty()));
     return new Outgoing(whole, stored, Optional.of(object.content()));
   }
 
   Outgoing marker(VersionName name, Instant lastModified) {
-    return withoutBytes(new ReplicaRecord.Marker(name, lastModified));
+    return withoutBytes(new ReplicationRecord.Marker(name, lastModified));
   }
 
-  private Outgoing withoutBytes(ReplicaRecord sent) {
+  private Outgoing withoutBytes(ReplicationRecord sent) {
     return new Outgoing(sent, stored, Optional.empty());
   }
 
@@ -130,7 +130,7 @@ record VersionSender(
         new Body(info.etag(), info.length(), info.checksums()),
         storageClass,
         info.owner(),
-        info.headers().stream().filter(each -> ReplicaCheck.isReplicated(each)).toList(),
+        info.headers().stream().filter(each -> ReplicationCheck.isReplicated(each)).toList(),
         kmsKey,
         info.tags(),
         info.grants(),
@@ -179,7 +179,7 @@ record VersionSender(
   private void send(Version version, StoredBytes bytes, Content content)
       throws IOException, InterruptedException {
     if (!(content instanceof Content.Parts parts)) {
-      send(new Outgoing(new ReplicaRecord.Whole(version), bytes, Optional.of(content)));
+      send(new Outgoing(new ReplicationRecord.Whole(version), bytes, Optional.of(content)));
       return;
     }
     try {
@@ -200,7 +200,7 @@ record VersionSender(
       throws IOException, InterruptedException {
     var parts = parts(content);
     var completed = parts.stream().map(it -> new Command.CompletedPart(it.number(), it.etag()));
-    var assembly = withoutBytes(new ReplicaRecord.Assembly(version, completed.toList()));
+    var assembly = withoutBytes(new ReplicationRecord.Assembly(version, completed.toList()));
     if (offer(assembly)) {
       return;
     }
@@ -231,7 +231,7 @@ record VersionSender(
     var found =
         index.query(new Query.ReadPart(content, part.number())).orElseThrow(VersionSender::changed);
     var body = new Body(part.etag(), part.length(), part.checksums());
-    var sent = new ReplicaRecord.Part(version, part.number(), body);
+    var sent = new ReplicationRecord.Part(version, part.number(), body);
     send(new Outgoing(sent, bytes, Optional.of(found.content())));
   }
 
@@ -244,7 +244,7 @@ record VersionSender(
     var path = S3Client.path(target.bucket(), version.name().key().value());
     try {
       var upload = path + "?uploadId=" + version.upload().value();
-      var _ = client.send("DELETE", upload, ReplicaHeader.VALUE, BodyHandlers.discarding());
+      var _ = client.send("DELETE", upload, ReplicationHeader.VALUE, BodyHandlers.discarding());
     } catch (IOException alreadyGone) {
       // The failure that led here is reported.
     }
@@ -274,12 +274,12 @@ record VersionSender(
       return;
     }
     if (lookup.get().isEmpty()) {
-      send(withoutBytes(new ReplicaRecord.AnnotationRemoval(name(info), annotation)));
+      send(withoutBytes(new ReplicationRecord.AnnotationRemoval(name(info), annotation)));
       return;
     }
     var found = lookup.get().get();
     var body = new Body(found.info().etag(), found.info().length(), found.info().checksums());
-    var sent = new ReplicaRecord.Annotation(name(info), annotation, body);
+    var sent = new ReplicationRecord.Annotation(name(info), annotation, body);
     send(new Outgoing(sent, stored, Optional.of(found.content())));
   }
 
@@ -304,14 +304,14 @@ record VersionSender(
 
   /** Sends a record without its bytes. Returns true if the target has it now. */
   private boolean offer(Outgoing outgoing) throws IOException, InterruptedException {
-    var encoded = ReplicaFormat.encode(new Records(List.of(outgoing.sent()), false));
-    return isStored(client.send("POST", path(), ReplicaFormat.headers(encoded), encoded), 1);
+    var encoded = ReplicationFormat.encode(new Records(List.of(outgoing.sent()), false));
+    return isStored(client.send("POST", path(), ReplicationFormat.headers(encoded), encoded), 1);
   }
 
   /** Sends small records in one request. The caller has reserved the memory. */
   void sendAll(List<Outgoing> all) throws IOException, InterruptedException {
     var encoded =
-        ReplicaFormat.encode(new Records(all.stream().map(Outgoing::sent).toList(), true));
+        ReplicationFormat.encode(new Records(all.stream().map(Outgoing::sent).toList(), true));
     var body =
         ByteBuffer.allocate(encoded.length + (int) all.stream().mapToLong(Outgoing::length).sum());
     body.put(encoded);
@@ -323,11 +323,12 @@ record VersionSender(
       }
     }
     throttle.await(body.capacity());
-    confirm(client.send("POST", path(), ReplicaFormat.headers(encoded), body.array()), all.size());
+    confirm(
+        client.send("POST", path(), ReplicationFormat.headers(encoded), body.array()), all.size());
   }
 
   private void stream(Outgoing outgoing) throws IOException, InterruptedException {
-    var encoded = ReplicaFormat.encode(new Records(List.of(outgoing.sent()), true));
+    var encoded = ReplicationFormat.encode(new Records(List.of(outgoing.sent()), true));
     var readFailure = new AtomicReference<Optional<IOException>>(Optional.empty());
     byte[] response;
     try {
@@ -336,7 +337,7 @@ record VersionSender(
               .send(
                   "POST",
                   path(),
-                  ReplicaFormat.headers(encoded),
+                  ReplicationFormat.headers(encoded),
                   () ->
                       new StreamedBody(
                           () ->
@@ -371,7 +372,7 @@ record VersionSender(
   }
 
   private boolean isStored(byte[] response, int count) throws IOException {
-    var found = client.parse(path(), response).all(ReplicaFormat.STORED);
+    var found = client.parse(path(), response).all(ReplicationFormat.STORED);
     if (found.size() != 1) {
       throw new IOException(client.endpoint().getAuthority() + ": does not confirm versions");
     }

@@ -16,7 +16,7 @@ import ninebark.gateway.s3.targets.TargetComparison;
 
 /**
  * POST /bucket?replication-compare: answers a source that compares its bucket with this target. It
- * changes nothing, and needs the rights to list versions and to write replicas.
+ * changes nothing, and needs the rights to list versions and to write replicated versions.
  *
  * @see ComparisonFormat
  */

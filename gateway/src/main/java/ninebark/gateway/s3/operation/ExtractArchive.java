@@ -18,7 +18,7 @@ import ninebark.gateway.protocol.archive.TarReader;
 import ninebark.gateway.protocol.digest.Checksums;
 import ninebark.gateway.protocol.request.HeaderText;
 import ninebark.gateway.protocol.request.Payload;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.protocol.request.UnsupportedHeaders;
 import ninebark.gateway.s3.S3Request;
@@ -271,9 +271,9 @@ record ExtractArchive(Backend backend) implements Operation {
       if (each.getKey().startsWith(HEADER_RECORD)) {
         var name = each.getKey().substring(HEADER_RECORD.length()).toLowerCase(Locale.ROOT);
         // An archive in an archive is stored as it is, so that nothing is extracted without end.
-        // The right to send replicas is checked for whole requests only.
+        // The right to send replicated versions is checked for whole requests only.
         if (name.equals(ObjectMetadata.EXTRACT)
-            || name.equals(ReplicaHeader.NAME)
+            || name.equals(ReplicationHeader.NAME)
             || !HEADER_NAME.matcher(name).matches()) {
           throw S3Error.invalidArgument(
               "The archive has an invalid header.", name, each.getValue());

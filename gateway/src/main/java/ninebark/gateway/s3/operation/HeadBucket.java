@@ -2,7 +2,7 @@ package ninebark.gateway.s3.operation;
 
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.request.MigrationHeader;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 
@@ -14,7 +14,7 @@ record HeadBucket() implements Operation {
         Headers.builder()
             .add("x-amz-access-point-alias", "false")
             .add("content-type", "application/xml")
-            .add(ReplicaHeader.NAME, "true");
+            .add(ReplicationHeader.NAME, "true");
     var migration = MigrationHeader.of(request.bucket());
     if (!migration.isEmpty()) {
       headers.add(MigrationHeader.NAME, migration);

@@ -6,19 +6,19 @@ import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.ByteSource;
 import ninebark.gateway.http.xml.XmlWriter;
-import ninebark.gateway.protocol.replica.ReplicaFormat;
-import ninebark.gateway.protocol.replica.ReplicaRecord;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.replication.ReplicationFormat;
+import ninebark.gateway.protocol.replication.ReplicationRecord;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.BodySlices;
 import ninebark.gateway.s3.backend.RequestDocument;
-import ninebark.gateway.s3.parameter.ReplicaCheck;
+import ninebark.gateway.s3.parameter.ReplicationCheck;
 
 /**
  * POST /bucket?store-versions: another site sends versions as its index has them, in {@link
- * ReplicaFormat}. The response counts the records that this store has now. It is idempotent.
+ * ReplicationFormat}. The response counts the records that this store has now. It is idempotent.
  */
 record StoreVersions(Backend backend) implements Operation {
   private static final String RESULT = "StoreVersionsResult";
@@ -29,23 +29,23 @@ record StoreVersions(Backend backend) implements Operation {
     if (!request.principal().account().equals(request.bucket().owner())) {
       throw S3Error.ACCESS_DENIED.exception();
     }
-    if (!ReplicaHeader.isFromSite(request.headers())) {
+    if (!ReplicationHeader.isFromSite(request.headers())) {
       throw S3Error.INVALID_REQUEST.because("Only the replication of another site sends versions.");
     }
     var body = new BodySlices(verified(request));
-    var head = body.read(ReplicaFormat.HEAD_BYTES);
-    int restBytes = ReplicaFormat.restBytes(head);
+    var head = body.read(ReplicationFormat.HEAD_BYTES);
+    int restBytes = ReplicationFormat.restBytes(head);
     request.memory().reserveBody(restBytes);
     var rest = body.read(restBytes);
     request.memory().reserveTree(restBytes);
-    var records = ReplicaFormat.decode(head, rest, request.headers());
-    var writer = new ReplicaWriter(backend, request, body);
+    var records = ReplicationFormat.decode(head, rest, request.headers());
+    var writer = new VersionReceiver(backend, request, body);
     // A record is authorized before its bytes arrive, and small ones are committed only at the end.
-    var begun = new ArrayList<ReplicaRecord>();
+    var begun = new ArrayList<ReplicationRecord>();
     request.requireWhileRunning(
         renewed -> {
           for (var each : begun) {
-            new ReplicaCheck(backend, renewed).acceptAgain(each);
+            new ReplicationCheck(backend, renewed).acceptAgain(each);
           }
         });
     for (var each : records.all()) {
@@ -63,10 +63,12 @@ record StoreVersions(Backend backend) implements Operation {
       }
     }
     if (!body.isLast()) {
-      throw ReplicaFormat.invalid("found more bytes than they describe");
+      throw ReplicationFormat.invalid("found more bytes than they describe");
     }
     return S3Response.xml(
-        XmlWriter.document(RESULT, 256).text(ReplicaFormat.STORED, writer.finish()).close(RESULT));
+        XmlWriter.document(RESULT, 256)
+            .text(ReplicationFormat.STORED, writer.finish())
+            .close(RESULT));
   }
 
   /** A body that the signature covers is verified before any record is used. */

@@ -9,7 +9,7 @@ import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.protocol.document.AccessControlList;
 import ninebark.gateway.protocol.document.AccessControlList.Resource;
 import ninebark.gateway.protocol.document.ObjectOwnership;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Backend;
@@ -65,7 +65,7 @@ public record Acls(Backend backend) {
   }
 
   private static boolean isReplica(S3Request request) {
-    return request.headers().has(ReplicaHeader.NAME);
+    return request.headers().has(ReplicationHeader.NAME);
   }
 
   private static AccountId owner(S3Request request, ObjectOwnership ownership) {

@@ -7,7 +7,7 @@ import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.HttpDates;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.metadata.ETag;
@@ -47,7 +47,7 @@ public record ImportHeaders(ImportedVersion version, Optional<ETag> etag) {
       }
       return Optional.empty();
     }
-    boolean isReplica = headers.has(ReplicaHeader.NAME);
+    boolean isReplica = headers.has(ReplicationHeader.NAME);
     if (!isReplica) {
       backend.authorizer().authorizeSender(request, ACTION);
     }

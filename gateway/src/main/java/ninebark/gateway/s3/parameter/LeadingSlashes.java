@@ -7,7 +7,7 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.protocol.request.Address;
 import ninebark.gateway.protocol.request.MigrationHeader;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Backend;
@@ -43,7 +43,7 @@ public record LeadingSlashes(Backend backend) {
       throws IOException {
     if (!areDropped()
         || sent.key().isEmpty()
-        || headers.has(ReplicaHeader.NAME)
+        || headers.has(ReplicationHeader.NAME)
         || headers.has(MigrationHeader.NAME)
         || (operation == S3Operation.DELETE_OBJECT
             && headers.first(FORCE_DELETE).filter("true"::equalsIgnoreCase).isPresent())) {

@@ -9,7 +9,7 @@ import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.protocol.request.MigrationHeader;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Backend;
@@ -144,7 +144,8 @@ public final class LockHeaders {
                         argument,
                         text));
     boolean isCopy =
-        ReplicaHeader.isFromSite(request.headers()) || request.headers().has(MigrationHeader.NAME);
+        ReplicationHeader.isFromSite(request.headers())
+            || request.headers().has(MigrationHeader.NAME);
     if (!isCopy && !moment.isAfter(request.now())) {
       throw S3Error.invalidArgument("The retain until date must be in the future!", argument, text);
     }

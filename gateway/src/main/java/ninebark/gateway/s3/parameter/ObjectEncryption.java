@@ -125,7 +125,7 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
   }
 
   /** Returns the encryption of a version of another site, whatever the bucket's default is. */
-  static ObjectEncryption ofReplica(
+  static ObjectEncryption ofReplicatedVersion(
       S3Request request, Backend backend, Optional<String> kmsKey, EncryptionContext context)
       throws IOException {
     var encryption = kmsKey.isPresent() ? ofKms(request, backend, kmsKey.get(), context) : STORE;

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.metadata.Header;
 
 /** System and user metadata: headers that are stored with an object and returned unchanged. */
@@ -72,7 +72,7 @@ public final class ObjectMetadata {
       }
     }
     var list = ofResponse(headers, maxMetadataBytes);
-    return headers.has(ReplicaHeader.NAME)
+    return headers.has(ReplicationHeader.NAME)
         ? Stream.concat(
                 list.stream(),
                 Stream.of(new Header(ReplicationStatus.HEADER, ReplicationStatus.REPLICA)))

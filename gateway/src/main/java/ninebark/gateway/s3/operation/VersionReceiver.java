@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 import ninebark.gateway.http.message.ByteSource;
-import ninebark.gateway.protocol.replica.ReplicaFormat;
-import ninebark.gateway.protocol.replica.ReplicaRecord;
-import ninebark.gateway.protocol.replica.ReplicaRecord.Body;
-import ninebark.gateway.protocol.replica.ReplicaRecord.Version;
+import ninebark.gateway.protocol.replication.ReplicationFormat;
+import ninebark.gateway.protocol.replication.ReplicationRecord;
+import ninebark.gateway.protocol.replication.ReplicationRecord.Body;
+import ninebark.gateway.protocol.replication.ReplicationRecord.Version;
 import ninebark.gateway.protocol.request.Payload;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Backend;
@@ -22,8 +22,8 @@ import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.QuotaCheck;
 import ninebark.gateway.s3.backend.Utf8Source;
 import ninebark.gateway.s3.parameter.LockHeaders;
-import ninebark.gateway.s3.parameter.ReplicaCheck;
-import ninebark.gateway.s3.parameter.ReplicaCheck.Accepted;
+import ninebark.gateway.s3.parameter.ReplicationCheck;
+import ninebark.gateway.s3.parameter.ReplicationCheck.Accepted;
 import ninebark.gateway.s3.parameter.RequestedVersion;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Checksum;
@@ -52,11 +52,11 @@ import ninebark.storagenode.StripeOwner;
  *
  * <p>Threads: one.
  */
-final class ReplicaWriter {
+final class VersionReceiver {
   private final Backend backend;
   private final S3Request request;
   private final Bucket bucket;
-  private final ReplicaCheck check;
+  private final ReplicationCheck check;
   private final BodySlices bytes;
 
   /** Objects whose bytes are in their commands. The index commits them together. */
@@ -65,42 +65,44 @@ final class ReplicaWriter {
   private final List<Command.ImportDeleteMarker> markers = new ArrayList<>();
   private int storedCount;
 
-  ReplicaWriter(Backend backend, S3Request request, BodySlices bytes) {
+  VersionReceiver(Backend backend, S3Request request, BodySlices bytes) {
     this.backend = backend;
     this.request = request;
     this.bucket = request.bucket();
-    this.check = new ReplicaCheck(backend, request);
+    this.check = new ReplicationCheck(backend, request);
     this.bytes = bytes;
   }
 
   /** Checks a record that comes without its bytes, and counts it if the store has it already. */
-  void offer(ReplicaRecord sent) throws IOException {
+  void offer(ReplicationRecord sent) throws IOException {
     switch (sent) {
-      case ReplicaRecord.Whole whole -> count(offer(whole));
-      case ReplicaRecord.Part part -> count(offer(part, check.accept(part)));
-      case ReplicaRecord.Annotation annotation -> {
+      case ReplicationRecord.Whole whole -> count(offer(whole));
+      case ReplicationRecord.Part part -> count(offer(part, check.accept(part)));
+      case ReplicationRecord.Annotation annotation -> {
         accept(annotation);
         count(has(annotation));
       }
       // These never have bytes.
-      case ReplicaRecord.Assembly _, ReplicaRecord.Marker _, ReplicaRecord.AnnotationRemoval _ ->
+      case ReplicationRecord.Assembly _,
+          ReplicationRecord.Marker _,
+          ReplicationRecord.AnnotationRemoval _ ->
           write(sent);
     }
   }
 
   /** Checks a record, and stores it now or in {@link #finish}. */
-  void write(ReplicaRecord sent) throws IOException {
+  void write(ReplicationRecord sent) throws IOException {
     switch (sent) {
-      case ReplicaRecord.Whole whole -> write(whole.version(), check.accept(whole));
-      case ReplicaRecord.Assembly assembly -> count(assemble(assembly, check.accept(assembly)));
-      case ReplicaRecord.Part part -> count(write(part, check.accept(part)));
-      case ReplicaRecord.Marker marker -> {
+      case ReplicationRecord.Whole whole -> write(whole.version(), check.accept(whole));
+      case ReplicationRecord.Assembly assembly -> count(assemble(assembly, check.accept(assembly)));
+      case ReplicationRecord.Part part -> count(write(part, check.accept(part)));
+      case ReplicationRecord.Marker marker -> {
         check.accept(marker);
         var version = new ImportedVersion(marker.name().id(), marker.lastModified(), true);
         markers.add(new Command.ImportDeleteMarker(bucket.id(), marker.name().key(), version));
       }
-      case ReplicaRecord.Annotation annotation -> annotate(annotation);
-      case ReplicaRecord.AnnotationRemoval removal -> remove(removal);
+      case ReplicationRecord.Annotation annotation -> annotate(annotation);
+      case ReplicationRecord.AnnotationRemoval removal -> remove(removal);
     }
   }
 
@@ -131,7 +133,7 @@ final class ReplicaWriter {
     storedCount += isStored ? 1 : 0;
   }
 
-  private boolean offer(ReplicaRecord.Whole whole) throws IOException {
+  private boolean offer(ReplicationRecord.Whole whole) throws IOException {
     var _ = check.accept(whole);
     if (has(whole.version())) {
       return true;
@@ -299,7 +301,8 @@ final class ReplicaWriter {
   }
 
   /** Returns false if parts are missing; an upload is open for them then. */
-  private boolean assemble(ReplicaRecord.Assembly assembly, Accepted accepted) throws IOException {
+  private boolean assemble(ReplicationRecord.Assembly assembly, Accepted accepted)
+      throws IOException {
     var version = assembly.version();
     var upload = findUpload(version);
     boolean isPresent = has(version);
@@ -321,7 +324,7 @@ final class ReplicaWriter {
     };
   }
 
-  private boolean complete(ReplicaRecord.Assembly assembly, Upload upload) throws IOException {
+  private boolean complete(ReplicationRecord.Assembly assembly, Upload upload) throws IOException {
     var version = assembly.version();
     var command =
         new Command.CompleteUpload(
@@ -343,7 +346,7 @@ final class ReplicaWriter {
       }
       case Reply.CompleteUpload.InvalidPart _, Reply.CompleteUpload.NoSuchUpload _ -> false;
       case Reply.CompleteUpload.PartTooSmall _ ->
-          throw ReplicaFormat.invalid("found a part that is too small");
+          throw ReplicationFormat.invalid("found a part that is too small");
       case Reply.CompleteUpload.NoSuchBucket() -> throw request.noSuchBucket();
       case Reply.CompleteUpload.Conflict _,
           Reply.CompleteUpload.PreconditionFailed _,
@@ -356,7 +359,7 @@ final class ReplicaWriter {
     return findUpload(version).filter(found -> matches(found, version, accepted));
   }
 
-  private boolean offer(ReplicaRecord.Part part, Accepted accepted) throws IOException {
+  private boolean offer(ReplicationRecord.Part part, Accepted accepted) throws IOException {
     var upload = matchingUpload(part.version(), accepted);
     if (upload.isEmpty()) {
       return has(part.version());
@@ -368,14 +371,14 @@ final class ReplicaWriter {
     return false;
   }
 
-  private void checkQuota(Upload upload, ReplicaRecord.Part part) throws IOException {
+  private void checkQuota(Upload upload, ReplicationRecord.Part part) throws IOException {
     checkQuota(
         part.version(),
         Optional.of(new Query.PartOfUpload(upload.id(), part.number())),
         part.body());
   }
 
-  private boolean write(ReplicaRecord.Part part, Accepted accepted) throws IOException {
+  private boolean write(ReplicationRecord.Part part, Accepted accepted) throws IOException {
     var version = part.version();
     var key = version.name().key();
     var body = part.body();
@@ -417,7 +420,7 @@ final class ReplicaWriter {
     };
   }
 
-  private boolean has(Upload upload, ReplicaRecord.Part part) throws IOException {
+  private boolean has(Upload upload, ReplicationRecord.Part part) throws IOException {
     return backend
         .query(new Query.ListParts(bucket.id(), upload.key(), upload.id(), part.number() - 1, 1))
         .stream()
@@ -432,13 +435,13 @@ final class ReplicaWriter {
     return new RequestedVersion(ofKey, selector(name));
   }
 
-  private void accept(ReplicaRecord.Annotation annotation) throws IOException {
+  private void accept(ReplicationRecord.Annotation annotation) throws IOException {
     check.accept(annotation);
     ObjectAnnotations.checkName(annotation.annotation());
     ObjectAnnotations.checkLength(annotation.body().length());
   }
 
-  private boolean has(ReplicaRecord.Annotation annotation) throws IOException {
+  private boolean has(ReplicationRecord.Annotation annotation) throws IOException {
     var name = annotation.name();
     var read =
         new Query.ReadAnnotation(bucket.id(), name.key(), selector(name), annotation.annotation());
@@ -451,7 +454,7 @@ final class ReplicaWriter {
         .isPresent();
   }
 
-  private void annotate(ReplicaRecord.Annotation annotation) throws IOException {
+  private void annotate(ReplicationRecord.Annotation annotation) throws IOException {
     accept(annotation);
     bytes.begin(annotation.body().length());
     if (!has(annotation)) {
@@ -460,7 +463,7 @@ final class ReplicaWriter {
     count(true);
   }
 
-  private void storeAnnotation(ReplicaRecord.Annotation annotation) throws IOException {
+  private void storeAnnotation(ReplicationRecord.Annotation annotation) throws IOException {
     var name = annotation.name();
     var body = annotation.body();
     var requested = requested(name);
@@ -489,7 +492,7 @@ final class ReplicaWriter {
     var _ = requested.changed(writer.commit(put, stored, Reply.ChangeVersion.Changed.class));
   }
 
-  private void remove(ReplicaRecord.AnnotationRemoval removal) throws IOException {
+  private void remove(ReplicationRecord.AnnotationRemoval removal) throws IOException {
     check.accept(removal);
     ObjectAnnotations.checkName(removal.annotation());
     var reply = remove(removal, false);
@@ -505,7 +508,7 @@ final class ReplicaWriter {
   }
 
   private Reply.ChangeVersion remove(
-      ReplicaRecord.AnnotationRemoval removal, boolean bypassGovernance) throws IOException {
+      ReplicationRecord.AnnotationRemoval removal, boolean bypassGovernance) throws IOException {
     var name = removal.name();
     return backend.submit(
         new Command.DeleteAnnotation(

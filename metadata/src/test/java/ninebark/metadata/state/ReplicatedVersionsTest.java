@@ -39,7 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two stores that copy their changes to each other. */
-class ReplicaVersionsTest {
+class ReplicatedVersionsTest {
   private static final AccountId OWNER = new AccountId("owner");
   private static final String OTHER = ChangeFeed.REPLICATION + ":other:bucket";
 

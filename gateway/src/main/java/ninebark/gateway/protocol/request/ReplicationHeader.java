@@ -7,7 +7,7 @@ import ninebark.gateway.http.message.Headers;
  * not replicated further, so two stores can replicate to each other. Responses to HeadBucket have
  * it too, so that the source knows that the target understands it, also behind a proxy. Pure.
  */
-public final class ReplicaHeader {
+public final class ReplicationHeader {
   public static final String NAME = "x-amz-ninebark-replica";
 
   /** The header with the SHA-256 of the records in the body of StoreVersions. */
@@ -16,7 +16,7 @@ public final class ReplicaHeader {
   /** Marks the requests. */
   public static final Headers VALUE = Headers.builder().add(NAME, "true").build();
 
-  private ReplicaHeader() {}
+  private ReplicationHeader() {}
 
   /** Returns true for the request of a store that has the change already. */
   public static boolean isFromSite(Headers request) {

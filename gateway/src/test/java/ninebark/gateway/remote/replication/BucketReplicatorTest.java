@@ -60,7 +60,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class BucketReplicaTest {
+class BucketReplicatorTest {
   private static final AccountId OWNER = new AccountId("owner");
   private static final ObjectKey KEY = new ObjectKey("k");
 
@@ -239,7 +239,7 @@ class BucketReplicaTest {
     with(stores, replica -> assertThat(replica.receive(change)).isTrue());
   }
 
-  private void with(HttpHandler stores, ThrowingConsumer<BucketReplica> test) throws Exception {
+  private void with(HttpHandler stores, ThrowingConsumer<BucketReplicator> test) throws Exception {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/", stores);
     server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
@@ -255,7 +255,7 @@ class BucketReplicaTest {
         new S3Client(
             endpoint, new ClientKey("KEY", "secret", Optional.empty()), Optional.empty())) {
       var replica =
-          new BucketReplica(
+          new BucketReplicator(
               index,
               bucket,
               target,

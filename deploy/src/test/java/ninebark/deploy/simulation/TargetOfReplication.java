@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import ninebark.gateway.http.message.Headers;
 
 /** The target of a replication in one direction: its faults, and the check of the status. */
-final class ReplicaBucket {
+final class TargetOfReplication {
   private static final Pattern VERSION =
       Pattern.compile(
           "<Version>.*?<Key>([^<]*)<.*?<VersionId>([^<]*)<.*?<LastModified>([^<]*)<",
@@ -33,10 +33,10 @@ final class ReplicaBucket {
   private final Map<String, Instant> lost = new HashMap<>();
 
   interface Fault {
-    void cause(ReplicaBucket target) throws IOException, InterruptedException;
+    void cause(TargetOfReplication target) throws IOException, InterruptedException;
   }
 
-  ReplicaBucket(Clients clients, BooleanSupplier areFaultsOver) {
+  TargetOfReplication(Clients clients, BooleanSupplier areFaultsOver) {
     this.clients = clients;
     this.areFaultsOver = areFaultsOver;
   }

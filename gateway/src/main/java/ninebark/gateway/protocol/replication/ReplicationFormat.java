@@ -1,4 +1,4 @@
-package ninebark.gateway.protocol.replica;
+package ninebark.gateway.protocol.replication;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,7 +9,7 @@ import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.record.RecordCodec;
 
@@ -29,7 +29,7 @@ import ninebark.storagenode.record.RecordCodec;
  * <p>A header repeats the SHA-256, so that the signature covers the records of a streamed body too.
  * The records contain the checksums of their bytes.
  */
-public final class ReplicaFormat {
+public final class ReplicationFormat {
   /** Most records in a request; the index commits as many together. */
   public static final int MAX_RECORDS = 64;
 
@@ -47,14 +47,14 @@ public final class ReplicaFormat {
   private static final int DIGEST_BYTES = 32;
   private static final RecordCodec<Records> CODEC = RecordCodec.of(Records.class);
 
-  private ReplicaFormat() {}
+  private ReplicationFormat() {}
 
   /**
    * The records of a request.
    *
    * @param hasBytes false for an offer, which asks the target if it needs the bytes
    */
-  public record Records(List<ReplicaRecord> all, boolean hasBytes) {}
+  public record Records(List<ReplicationRecord> all, boolean hasBytes) {}
 
   public static byte[] encode(Records records) {
     var encoded = CODEC.encode(records);
@@ -68,8 +68,8 @@ public final class ReplicaFormat {
   /** Returns the headers of the request whose body begins with these encoded records. */
   public static Headers headers(byte[] encoded) {
     var digest = HexFormat.of().formatHex(encoded, encoded.length - DIGEST_BYTES, encoded.length);
-    return ReplicaHeader.VALUE.and(
-        Headers.builder().add(ReplicaHeader.RECORDS_DIGEST, digest).build());
+    return ReplicationHeader.VALUE.and(
+        Headers.builder().add(ReplicationHeader.RECORDS_DIGEST, digest).build());
   }
 
   /**
@@ -105,7 +105,7 @@ public final class ReplicaFormat {
     digest.update(rest, 0, length);
     var computed = HexFormat.of().formatHex(digest.digest());
     if (!computed.equals(HexFormat.of().formatHex(rest, length, rest.length))
-        || !computed.equals(request.first(ReplicaHeader.RECORDS_DIGEST).orElse(""))) {
+        || !computed.equals(request.first(ReplicationHeader.RECORDS_DIGEST).orElse(""))) {
       throw S3Error.BAD_DIGEST.because("The records of versions were changed on their way.");
     }
     Records records;

@@ -12,10 +12,10 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.protocol.digest.Checksums;
 import ninebark.gateway.protocol.document.AccessControlList;
-import ninebark.gateway.protocol.replica.ReplicaFormat;
-import ninebark.gateway.protocol.replica.ReplicaRecord;
-import ninebark.gateway.protocol.replica.ReplicaRecord.Body;
-import ninebark.gateway.protocol.replica.ReplicaRecord.Version;
+import ninebark.gateway.protocol.replication.ReplicationFormat;
+import ninebark.gateway.protocol.replication.ReplicationRecord;
+import ninebark.gateway.protocol.replication.ReplicationRecord.Body;
+import ninebark.gateway.protocol.replication.ReplicationRecord.Version;
 import ninebark.gateway.protocol.request.Payload;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
@@ -38,7 +38,7 @@ import ninebark.metadata.Versioning;
  * Validates and authorizes the records of another site. Every account can send records for its own
  * buckets, so they may contain only what requests of S3 could store.
  */
-public record ReplicaCheck(Backend backend, S3Request request) {
+public record ReplicationCheck(Backend backend, S3Request request) {
   /** Characters of all metadata of an object. An origin may have sent 64 KiB of user metadata. */
   private static final int MAX_HEADER_CHARS = 96 << 10;
 
@@ -68,18 +68,18 @@ public record ReplicaCheck(Backend backend, S3Request request) {
   }
 
   /** Checks the record of an object, and authorizes it like a PUT with the same attributes. */
-  public Accepted accept(ReplicaRecord.OfObject sent) throws IOException {
+  public Accepted accept(ReplicationRecord.OfObject sent) throws IOException {
     var version = sent.version();
     var sender = authorizeSender(version.name());
     validate(version);
     switch (sent) {
-      case ReplicaRecord.Whole _ -> validateLength(version.body());
-      case ReplicaRecord.Part(_, int number, var body) -> {
+      case ReplicationRecord.Whole _ -> validateLength(version.body());
+      case ReplicationRecord.Part(_, int number, var body) -> {
         validatePart(number, body.etag());
         validate(body);
         validateLength(body);
       }
-      case ReplicaRecord.Assembly(_, var parts) -> {
+      case ReplicationRecord.Assembly(_, var parts) -> {
         require(!parts.isEmpty() && parts.size() <= PartInfo.MAX_NUMBER, "number of parts");
         parts.forEach(part -> validatePart(part.number(), part.etag()));
       }
@@ -93,7 +93,7 @@ public record ReplicaCheck(Backend backend, S3Request request) {
     var put = sender.withHeaders(attributes(version, storageClass, lock).and(sender.headers()));
     authorizePut(put, version, lock);
     var encryption =
-        ObjectEncryption.ofReplica(
+        ObjectEncryption.ofReplicatedVersion(
             put, backend, version.kmsKey(), EncryptionContext.among(version.headers()));
     var headers = new ArrayList<>(version.headers());
     headers.add(new Header(ReplicationStatus.HEADER, ReplicationStatus.REPLICA));
@@ -102,34 +102,34 @@ public record ReplicaCheck(Backend backend, S3Request request) {
   }
 
   /** Checks a delete marker, and authorizes it like a deletion. */
-  public void accept(ReplicaRecord.Marker marker) throws IOException {
+  public void accept(ReplicationRecord.Marker marker) throws IOException {
     authorize(authorizeSender(marker.name()), S3Operation.DELETE_OBJECT);
     validate(marker.lastModified());
     requireVersioning();
   }
 
   /** Checks the body of an annotation, and authorizes it. */
-  public void accept(ReplicaRecord.Annotation annotation) throws IOException {
+  public void accept(ReplicationRecord.Annotation annotation) throws IOException {
     authorize(
         authorizeSender(annotation.name()), S3Operation.PUT_OBJECT_ANNOTATION, annotation.name());
     validate(annotation.body());
   }
 
   /** Authorizes the removal of an annotation. */
-  public void accept(ReplicaRecord.AnnotationRemoval removal) throws IOException {
+  public void accept(ReplicationRecord.AnnotationRemoval removal) throws IOException {
     authorize(
         authorizeSender(removal.name()), S3Operation.DELETE_OBJECT_ANNOTATION, removal.name());
   }
 
   /** Repeats the check of a record that was accepted before. */
-  public void acceptAgain(ReplicaRecord sent) throws IOException {
+  public void acceptAgain(ReplicationRecord sent) throws IOException {
     switch (sent) {
-      case ReplicaRecord.OfObject object -> {
+      case ReplicationRecord.OfObject object -> {
         var _ = accept(object);
       }
-      case ReplicaRecord.Marker marker -> accept(marker);
-      case ReplicaRecord.Annotation annotation -> accept(annotation);
-      case ReplicaRecord.AnnotationRemoval removal -> accept(removal);
+      case ReplicationRecord.Marker marker -> accept(marker);
+      case ReplicationRecord.Annotation annotation -> accept(annotation);
+      case ReplicationRecord.AnnotationRemoval removal -> accept(removal);
     }
   }
 
@@ -297,7 +297,7 @@ public record ReplicaCheck(Backend backend, S3Request request) {
 
   private static void require(boolean isValid, String value) {
     if (!isValid) {
-      throw ReplicaFormat.invalid("found an invalid " + value);
+      throw ReplicationFormat.invalid("found an invalid " + value);
     }
   }
 }

@@ -1,4 +1,4 @@
-package ninebark.gateway.protocol.replica;
+package ninebark.gateway.protocol.replication;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -17,7 +17,7 @@ import ninebark.metadata.Tag;
 import ninebark.metadata.UploadId;
 
 /** A version, or a piece of a version, that a source asks its target to store. */
-public sealed interface ReplicaRecord {
+public sealed interface ReplicationRecord {
   VersionName name();
 
   /** Returns the description of the bytes that belong to this record, if it has any. */
@@ -61,7 +61,7 @@ public sealed interface ReplicaRecord {
   }
 
   /** The records that describe an object. */
-  sealed interface OfObject extends ReplicaRecord {
+  sealed interface OfObject extends ReplicationRecord {
     Version version();
 
     @Override
@@ -82,10 +82,10 @@ public sealed interface ReplicaRecord {
   /** A part of an {@link Assembly} that was sent before. */
   record Part(Version version, int number, Body body) implements OfObject {}
 
-  record Marker(VersionName name, Instant lastModified) implements ReplicaRecord {}
+  record Marker(VersionName name, Instant lastModified) implements ReplicationRecord {}
 
   /** An annotation of a version that the target has. */
-  record Annotation(VersionName name, String annotation, Body body) implements ReplicaRecord {}
+  record Annotation(VersionName name, String annotation, Body body) implements ReplicationRecord {}
 
-  record AnnotationRemoval(VersionName name, String annotation) implements ReplicaRecord {}
+  record AnnotationRemoval(VersionName name, String annotation) implements ReplicationRecord {}
 }

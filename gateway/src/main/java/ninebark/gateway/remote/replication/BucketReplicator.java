@@ -20,8 +20,8 @@ import ninebark.gateway.protocol.document.AccessControlList;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.protocol.document.TagSet;
-import ninebark.gateway.protocol.replica.ReplicaFormat;
-import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.replication.ReplicationFormat;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.remote.copy.SourceBucket;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.s3.backend.Limits;
@@ -53,8 +53,8 @@ import org.slf4j.LoggerFactory;
  * Replicates a bucket of this store, the source, to a target bucket. For each change, it sends the
  * version as it is now, so retried and late changes are idempotent. Threads: safe.
  */
-final class BucketReplica implements Consumer, RangeRepair.Sender {
-  private static final Logger LOG = LoggerFactory.getLogger(BucketReplica.class);
+final class BucketReplicator implements Consumer, RangeRepair.Sender {
+  private static final Logger LOG = LoggerFactory.getLogger(BucketReplicator.class);
 
   /** Memory for a request with several versions. */
   private static final int BATCH_KIB = 4 << 10;
@@ -65,7 +65,7 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
   private static final int METHOD_NOT_ALLOWED = 405;
 
   private static final Headers OVERRIDING_LOCKS =
-      ReplicaHeader.VALUE.and(
+      ReplicationHeader.VALUE.and(
           Headers.builder().add("x-amz-bypass-governance-retention", "true").build());
 
   /** Errors that every request gets. */
@@ -106,7 +106,7 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
    * @param parallelCount the most keys whose versions are replicated at the same time
    * @param memory of all transfers to the place of the target, in KiB
    */
-  BucketReplica(
+  BucketReplicator(
       Index index,
       Bucket bucket,
       ReplicationTarget target,
@@ -142,7 +142,7 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
     }
     return switch (change.kind()) {
       case PUT, POST, COPY, ADD_DELETE_MARKER ->
-          change.length() <= Limits.INLINE_BYTES ? ReplicaFormat.MAX_RECORDS : 1;
+          change.length() <= Limits.INLINE_BYTES ? ReplicationFormat.MAX_RECORDS : 1;
       default -> 1;
     };
   }
@@ -214,8 +214,9 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
   }
 
   /**
-   * Deletes replicas that arrived late, and whose versions no longer exist. If this process stood
-   * still or was cut off, another process has taken over, and has replicated the deletion already.
+   * Deletes replicated versions that arrived late, and whose versions no longer exist. If this
+   * process stood still or was cut off, another process has taken over, and has replicated the
+   * deletion already.
    */
   private void deleteLate(List<VersionName> versions, long beganNanos)
       throws IOException, InterruptedException {
@@ -285,7 +286,10 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
     };
   }
 
-  /** Returns the storage class of a version's replica; empty if no rule selects the version. */
+  /**
+   * Returns the storage class of a version's copy at the target; empty if no rule selects the
+   * version.
+   */
   private Optional<String> storageClass(ObjectInfo info) {
     return rules
         .ruleFor(arn, info.key().value(), info.tags())
@@ -400,7 +404,7 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
       return switch (refused.status()) {
         // A delete marker is nothing to lose.
         case NOT_FOUND, METHOD_NOT_ALLOWED -> false;
-        // It needs the key of a client, so it is no replica.
+        // It needs the key of a client, so it is no replicated version.
         case BAD_REQUEST -> true;
         default -> throw refused;
       };
@@ -544,7 +548,8 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
     }
     var target = source.copyTarget(listed(key, id, Instant.EPOCH), "");
     try {
-      var _ = targetClient.send("DELETE", target, ReplicaHeader.VALUE, BodyHandlers.discarding());
+      var _ =
+          targetClient.send("DELETE", target, ReplicationHeader.VALUE, BodyHandlers.discarding());
     } catch (S3Client.RequestRefusedException refused) {
       if (refused.status() != FORBIDDEN) {
         throw refused;
@@ -575,7 +580,7 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
     }
     var rule = found.flatMap(info -> rules.ruleFor(arn, change.key().value(), info.tags()));
     if (rule.isEmpty()
-        || (ReplicationStatus.isReplica(found.get()) && !rule.get().copiesChangesOfReplicas())) {
+        || (ReplicationStatus.isReplica(found.get()) && !rule.get().hasReplicaModifications())) {
       return false;
     }
     var info = found.get();
@@ -638,8 +643,8 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
   }
 
   /**
-   * Returns true if a version is retained for longer than its replica, or as long and more
-   * strictly.
+   * Returns true if a version is retained for longer than its copy at the target, or as long and
+   * more strictly.
    */
   private static boolean isStronger(ObjectInfo info, S3Client.Response<?> copy) {
     var until = retainedUntil(copy);
@@ -670,7 +675,7 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
     var version = ListedVersion.of(info);
     var target = source.copyTarget(version, "retention=");
     try {
-      var _ = targetClient.send("PUT", target, ReplicaHeader.VALUE, document);
+      var _ = targetClient.send("PUT", target, ReplicationHeader.VALUE, document);
     } catch (S3Client.RequestRefusedException refused) {
       if (refused.status() != FORBIDDEN) {
         throw refused;
@@ -696,6 +701,6 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
   private void put(ObjectInfo info, String setting, XmlWriter document)
       throws IOException, InterruptedException {
     var target = source.copyTarget(ListedVersion.of(info), setting);
-    var _ = targetClient.send("PUT", target, ReplicaHeader.VALUE, document.bytes());
+    var _ = targetClient.send("PUT", target, ReplicationHeader.VALUE, document.bytes());
   }
 }

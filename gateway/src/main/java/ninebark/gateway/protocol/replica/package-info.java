@@ -1,5 +1,0 @@
-/**
- * The records with which one site sends versions to another. It must not know the store. Start with
- * {@link ninebark.gateway.protocol.replica.ReplicaRecord}.
- */
-package ninebark.gateway.protocol.replica;
