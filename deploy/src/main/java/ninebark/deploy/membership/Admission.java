@@ -123,7 +123,8 @@ public record Admission(StoreKeys keys, Optional<Gateway> gateway) {
   MemberReply admit(Inviter inviter, Credential credential, String key, Applicant applicant)
       throws IOException {
     var file = inviter.file;
-    var machines = cluster().isPresent() ? cluster().get().machines() : file.get().firstHandList();
+    var machines =
+        cluster().isPresent() ? cluster().get().machines() : file.get().authoritativeList();
     var decision =
         new AdmissionDecision(
             file.get().keys().cluster(),
@@ -241,7 +242,8 @@ public record Admission(StoreKeys keys, Optional<Gateway> gateway) {
 
   private MemberReply welcome(Membership own, Machine admitted, Applicant applicant)
       throws IOException {
-    return MemberReply.admitted(own.firstHandList(), secretsFor(admitted, applicant, own.keys()));
+    return MemberReply.admitted(
+        own.authoritativeList(), secretsFor(admitted, applicant, own.keys()));
   }
 
   /** Only the entry on the list decides what a machine receives, whatever its request says. */

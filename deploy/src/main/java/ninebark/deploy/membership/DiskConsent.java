@@ -14,8 +14,7 @@ import ninebark.storagenode.units.Amounts;
 
 /**
  * Adds the disks that another member reports, as far as the owner has agreed; see {@link
- * WaitingDisks}. A member with keys needs no consent, because it could write the cluster map
- * itself.
+ * WaitingDisks}. A key holder needs no consent, because it could write the cluster map itself.
  *
  * <p>Threads: safe.
  */

@@ -35,7 +35,7 @@ import ninebark.storagenode.trust.ProcessRole;
  * @param roles none for those of the invitation or of the member, and otherwise for all
  * @param rejoins true if a member gives up its copy of the list. With a token, it takes that of the
  *     token's gateway. With the secret, machines that only store form their cluster again around
- *     the first peer, because all members with keys are lost
+ *     the first peer, because all key holders are lost
  */
 public record JoinOptions(
     Optional<JoinToken> token,

@@ -67,7 +67,7 @@ final class ListExchange {
   }
 
   /**
-   * Follows the members with keys before this machine opens its port.
+   * Follows the key holders before this machine opens its port.
    *
    * @return the names of those that reach another process with this machine's key, if they are most
    *     of those that answer; otherwise none
@@ -82,7 +82,7 @@ final class ListExchange {
         : List.of();
   }
 
-  /** Follows the members with keys, and returns their replies by the entry that reached them. */
+  /** Follows the key holders, and returns their replies by the entry that reached them. */
   private Map<Machine, MemberReply> askAll(boolean isStarting) throws IOException {
     var greeting = new Greeting(file.get().ownClaim(), Optional.empty(), isStarting);
     var known = others(Machine::holdsKeys);

@@ -12,12 +12,12 @@ import ninebark.storagenode.trust.ProcessRole;
  * Derives the list of members from the copies of other members, for a machine that cannot read the
  * index. Pure.
  *
- * <p>Each member with keys answers with its copy of the index's list, but one of them may be
- * stolen. So each entry is decided by the majority of those that answer, and no machine votes on
- * itself. Removals are counted first, and a removed machine has no vote on the other entries. An
- * entry that most of them lack is dropped, so whatever a thief has planted ends as soon as honest
- * members outnumber the thief again. A removal is final, because a member that has missed it must
- * not bring the machine back.
+ * <p>Each {@linkplain Machine#holdsKeys key holder} answers with its copy of the index's list, but
+ * one of them may be stolen. So each entry is decided by the majority of those that answer, and no
+ * machine votes on itself. Removals are counted first, and a removed machine has no vote on the
+ * other entries. An entry that most of them lack is dropped, so whatever a thief has planted ends
+ * as soon as honest members outnumber the thief again. A removal is final, because a member that
+ * has missed it must not bring the machine back.
  *
  * <p>A machine's {@linkplain #ownEntry own entry} is decided apart, because a change of it stops
  * the machine.
@@ -33,12 +33,13 @@ final class ListVote {
    * @param copies the lists that have arrived, by the key of their sender
    */
   static Machines count(Machines known, String self, Map<String, Machines> copies) {
-    var voters = voters(known, copies);
+    var reporters = reporters(known, copies);
     // A machine that the sender regards as removed gets only its own entry, and not a list.
-    voters.values().removeIf(copy -> copy.withKey(self).filter(Machine::isRemoved).isPresent());
-    var removals = keys(known, voters).flatMap(key -> removal(known, self, key, voters).stream());
+    reporters.values().removeIf(copy -> copy.withKey(self).filter(Machine::isRemoved).isPresent());
+    var removals =
+        keys(known, reporters).flatMap(key -> removal(known, self, key, reporters).stream());
     var next = known.merge(new Machines(removals.toList()));
-    var remaining = voters(next, voters);
+    var remaining = reporters(next, reporters);
     var entries =
         keys(next, remaining)
             .filter(key -> !key.equals(self))
@@ -58,67 +59,69 @@ final class ListVote {
   }
 
   /**
-   * Returns a machine's own entry as most of all other members with keys have it, if they agree. It
-   * may show that the machine was removed, or that a clone has taken it to a newer address. Silent
+   * Returns a machine's own entry as most of all other key holders have it, if they agree. It may
+   * show that the machine was removed, or that a clone has taken it to a newer address. Silent
    * members count as dissenting, because a thief could otherwise stop a machine for good by being
-   * the only one to answer. The only replica of the index needs nobody's word.
+   * the only one to answer. The only replica of the index ignores all reports, because it is the
+   * authority itself.
    *
-   * @param firstHand the list without the word of other members
+   * @param authoritative the list without the entries that other members have reported
    */
-  static Optional<Machine> ownEntry(Machines firstHand, String self, Map<String, Machines> copies) {
-    var own = firstHand.withKey(self).orElseThrow();
-    if (firstHand.members(ProcessRole.INDEX).equals(List.of(own))) {
+  static Optional<Machine> ownEntry(
+      Machines authoritative, String self, Map<String, Machines> copies) {
+    var own = authoritative.withKey(self).orElseThrow();
+    if (authoritative.members(ProcessRole.INDEX).equals(List.of(own))) {
       return Optional.empty();
     }
     var opinions =
-        firstHand.members().stream()
+        authoritative.members().stream()
             .filter(one -> one.holdsKeys() && !one.equals(own))
             .map(one -> Optional.ofNullable(copies.get(one.key())))
             .map(copy -> copy.flatMap(list -> list.withKey(self)))
-            .map(said -> said.map(one -> asHeard(firstHand, self, one)))
+            .map(reported -> reported.map(one -> asReported(authoritative, self, one)))
             .toList();
     return majority(opinions).flatMap(opinion -> opinion);
   }
 
-  /** The name of a machine never changes by the word of others. */
-  private static Machine asHeard(Machines firstHand, String self, Machine said) {
-    return said.isRemoved()
-        ? firstHand.withKey(self).orElseThrow().removed()
-        : firstHand.withClaim(self, said).withKey(self).orElseThrow();
+  /** Applies a report about this machine, which can never change the machine's name. */
+  private static Machine asReported(Machines authoritative, String self, Machine reported) {
+    return reported.isRemoved()
+        ? authoritative.withKey(self).orElseThrow().removed()
+        : authoritative.withClaim(self, reported).withKey(self).orElseThrow();
   }
 
-  private static Map<String, Machines> voters(Machines known, Map<String, Machines> copies) {
-    var voters = new HashMap<>(copies);
-    voters
+  private static Map<String, Machines> reporters(Machines known, Map<String, Machines> copies) {
+    var reporters = new HashMap<>(copies);
+    reporters
         .keySet()
         .removeIf(key -> !known.isMember(key) || !known.withKey(key).orElseThrow().holdsKeys());
-    return voters;
+    return reporters;
   }
 
-  private static Stream<String> keys(Machines known, Map<String, Machines> voters) {
-    return Stream.concat(Stream.of(known), voters.values().stream())
+  private static Stream<String> keys(Machines known, Map<String, Machines> reporters) {
+    return Stream.concat(Stream.of(known), reporters.values().stream())
         .flatMap(list -> list.all().stream())
         .map(Machine::key)
         .distinct();
   }
 
-  /** Returns what each of the other voters has on its list for a key. */
-  private static List<Optional<Machine>> opinions(String key, Map<String, Machines> voters) {
-    return voters.entrySet().stream()
-        .filter(voter -> !voter.getKey().equals(key))
-        .map(voter -> voter.getValue().withKey(key))
+  /** Returns what each of the other reporters has on its list for a key. */
+  private static List<Optional<Machine>> opinions(String key, Map<String, Machines> reporters) {
+    return reporters.entrySet().stream()
+        .filter(reporter -> !reporter.getKey().equals(key))
+        .map(reporter -> reporter.getValue().withKey(key))
         .toList();
   }
 
   /**
-   * A machine with keys votes too. It learns of a true removal from the index anyway, whereas a
-   * false removal could keep it from the index for good.
+   * A key holder votes too. It learns of a true removal from the index anyway, whereas a false
+   * removal could keep it from the index for good.
    */
   private static Optional<Machine> removal(
       Machines known, String self, String key, Map<String, Machines> others) {
-    var voters = new HashMap<>(others);
-    voters.putAll(voters(known, Map.of(self, known)));
-    var opinions = opinions(key, voters);
+    var reporters = new HashMap<>(others);
+    reporters.putAll(reporters(known, Map.of(self, known)));
+    var opinions = opinions(key, reporters);
     var removed = opinions.stream().flatMap(Optional::stream).filter(Machine::isRemoved).toList();
     return isMajority(removed.size(), opinions)
         ? Optional.of(known.withKey(key).orElse(removed.getFirst()).removed())

@@ -121,8 +121,9 @@ public record Machine(
   }
 
   /**
-   * Returns false for a machine that only stores. It has neither the root key nor the authority's
-   * key, and other members believe only what it says about its own address and disks.
+   * Returns true for a <em>key holder</em>. A machine that only stores is none: it has neither the
+   * root key nor the authority's key, and other members believe only what it says about its own
+   * address and disks.
    */
   public boolean holdsKeys() {
     return has(ProcessRole.GATEWAY) || has(ProcessRole.INDEX);

@@ -275,7 +275,7 @@ public final class MemberServer implements AutoCloseable {
       member.update(now -> now.withClaim(key, greeting.self()));
       var caller = member.get().machines().withKey(key).orElse(known.get());
       // Passing on what others have said would let one misled member mislead the next.
-      var list = MemberReply.list(member.get().firstHandList());
+      var list = MemberReply.list(member.get().authoritativeList());
       var cluster = admission.flatMap(Admission::cluster);
       if (greeting.newDisks().isPresent() && cluster.isPresent()) {
         var disks = PeerLimits.limitDisks(greeting.newDisks().get(), PeerLimits::limit);
@@ -290,7 +290,7 @@ public final class MemberServer implements AutoCloseable {
     private MemberReply replyToOutsider(String key) {
       return member
           .get()
-          .firstHandList()
+          .authoritativeList()
           .withKey(key)
           .filter(Machine::isRemoved)
           .map(own -> MemberReply.list(new Machines(List.of(own))))

@@ -39,9 +39,9 @@ import ninebark.storagenode.trust.ProcessRole;
  *     gives them. The cluster knows them by the machine's name and AZ instead
  * @param newDisks those of the disks that were not added to the cluster map yet
  * @param invitations the tokens that this machine has made
- * @param firstHand the copy without the word of other members, if that differs. Only this part is
- *     passed on, or written to the index. A machine that only stores has no other source, so there
- *     it differs only in the machine's own entry
+ * @param authoritative the {@link #authoritativeList}, if it differs from the copy. Only this part
+ *     is passed on, or written to the index. A machine that only stores has no other source, so
+ *     there it differs only in the machine's own entry
  */
 public record Membership(
     Stage stage,
@@ -50,7 +50,7 @@ public record Membership(
     List<DiskLocation> disks,
     Set<DiskId> newDisks,
     List<Invitation> invitations,
-    @Since(4) Optional<Machines> firstHand) {
+    @Since(4) Optional<Machines> authoritative) {
   private static final int MAX_INVITATIONS = 100;
 
   /** An expired token is remembered for so long, to say why it is refused. */
@@ -111,7 +111,7 @@ public record Membership(
     disks = List.copyOf(disks);
     newDisks = Set.copyOf(newDisks);
     invitations = List.copyOf(invitations);
-    firstHand = firstHand.filter(list -> !list.equals(machines));
+    authoritative = authoritative.filter(list -> !list.equals(machines));
   }
 
   /** Returns the membership of a machine that knows no other yet. */
@@ -126,20 +126,21 @@ public record Membership(
   }
 
   /**
-   * Returns the list as far as it comes from the index, from an admission, or from each machine
-   * about its own address.
+   * Returns the <em>authoritative</em> entries, which come from the index, from an admission, or
+   * from each machine about its own address. All other entries of the copy are <em>reported</em>:
+   * they were taken from the lists of other members.
    */
-  Machines firstHandList() {
-    return firstHand.orElse(machines);
+  Machines authoritativeList() {
+    return authoritative.orElse(machines);
   }
 
-  /** Returns this machine as it describes itself, whatever other members have said about it. */
+  /** Returns this machine as it describes itself, whatever other members have reported about it. */
   Machine ownClaim() {
-    return firstHandList().withKey(keys.fingerprint()).orElseThrow();
+    return authoritativeList().withKey(keys.fingerprint()).orElseThrow();
   }
 
   public Membership with(Stage next) {
-    return new Membership(next, keys, machines, disks, newDisks, invitations, firstHand);
+    return new Membership(next, keys, machines, disks, newDisks, invitations, authoritative);
   }
 
   /** Replaces the whole copy of the list. */
@@ -147,42 +148,42 @@ public record Membership(
     return withLists(known, known);
   }
 
-  private Membership withLists(Machines trusted, Machines ofFirstHand) {
+  private Membership withLists(Machines trusted, Machines authoritativeEntries) {
     return new Membership(
-        stage, keys, trusted, disks, newDisks, invitations, Optional.of(ofFirstHand));
+        stage, keys, trusted, disks, newDisks, invitations, Optional.of(authoritativeEntries));
   }
 
   /** Adds changes that this machine has made or has seen in the index. */
   Membership withChanges(Machines changed) {
-    return withLists(machines.merge(changed), firstHandList().merge(changed));
+    return withLists(machines.merge(changed), authoritativeList().merge(changed));
   }
 
   /** See {@link Machines#withClaim}. */
   Membership withClaim(String key, Machine claimed) {
-    return withLists(machines.withClaim(key, claimed), firstHandList().withClaim(key, claimed));
+    return withLists(machines.withClaim(key, claimed), authoritativeList().withClaim(key, claimed));
   }
 
-  /** Takes the list of the index, which ends all that other members have said about each other. */
+  /** Takes the list of the index, which replaces all reported entries. */
   Membership withListOfIndex(Machines stored) {
-    return with(stored.merge(firstHandList()));
+    return with(stored.merge(authoritativeList()));
   }
 
   /**
-   * Follows the {@link ListVote} of other members. A machine with keys forgets no member that it
-   * knows at first hand, because it may need that member to reach the index.
+   * Follows the {@link ListVote} of other members. A key holder drops no authoritative entry,
+   * because it may need that member to reach the index.
    *
    * @param copies the lists of other members, by their keys
    */
   Membership withCopies(Map<String, Machines> copies) {
-    var own = ListVote.ownEntry(firstHandList(), keys.fingerprint(), copies).orElse(self());
+    var own = ListVote.ownEntry(authoritativeList(), keys.fingerprint(), copies).orElse(self());
     var elected = ListVote.count(machines, keys.fingerprint(), copies).replacing(own);
     return self().holdsKeys()
-        ? withLists(elected.merge(firstHandList()), firstHandList())
+        ? withLists(elected.merge(authoritativeList()), authoritativeList())
         : withLists(elected, elected.replacing(ownClaim()));
   }
 
   public Membership withDisks(List<DiskLocation> all, Set<DiskId> notInMap) {
-    return new Membership(stage, keys, machines, all, notInMap, invitations, firstHand);
+    return new Membership(stage, keys, machines, all, notInMap, invitations, authoritative);
   }
 
   /** Adds an invitation, and forgets those that have long expired. */
@@ -193,13 +194,13 @@ public record Membership(
       kept.removeFirst();
     }
     kept.add(added);
-    return new Membership(stage, keys, machines, disks, newDisks, kept, firstHand);
+    return new Membership(stage, keys, machines, disks, newDisks, kept, authoritative);
   }
 
   /** Binds an invitation to the key that has used it. */
   Membership withUsed(Invitation used, String key) {
     var marked = invitations.stream().map(one -> one.equals(used) ? one.usedBy(key) : one).toList();
-    return new Membership(stage, keys, machines, disks, newDisks, marked, firstHand);
+    return new Membership(stage, keys, machines, disks, newDisks, marked, authoritative);
   }
 
   /** Returns the disks of this machine as the cluster knows them. */

@@ -82,12 +82,12 @@ public final class MembershipFile {
   }
 
   /**
-   * Reads the list from the index, and returns it. What this machine knows at first hand is written
+   * Reads the list from the index, and returns it. This machine's authoritative entries are written
    * there first, because the index lacks the founders of a cluster, new addresses, and after its
    * recovery also the latest changes.
    */
   public Machines syncWith(Index index) throws IOException {
-    var list = Machines.update(index, stored -> stored.merge(current.firstHandList()));
+    var list = Machines.update(index, stored -> stored.merge(current.authoritativeList()));
     update(now -> now.withListOfIndex(list));
     return current.machines();
   }

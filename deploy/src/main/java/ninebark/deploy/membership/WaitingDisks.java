@@ -13,7 +13,7 @@ import ninebark.metadata.Reports;
 import ninebark.storagenode.DiskLocation;
 
 /**
- * The row of the index for the disks that a machine without keys wants to add.
+ * The row of the index for the disks that a machine that only stores wants to add.
  *
  * <p>New disks can change the codes of the whole store, and the store cannot verify what such a
  * machine says about them. So they need the owner's consent. The invitation gives it for the first

@@ -81,7 +81,7 @@ class AdmissionDecisionTest {
   private enum Caller {
     STRANGER,
     STORAGE_NODE,
-    MEMBER_WITH_KEYS,
+    KEY_HOLDER,
     REMOVED
   }
 
@@ -141,7 +141,7 @@ class AdmissionDecisionTest {
         switch (caller) {
           case STRANGER -> list;
           case STORAGE_NODE -> list.with(machine("caller", KEY, STORAGE));
-          case MEMBER_WITH_KEYS -> list.with(machine("caller", KEY, ProcessRole.ALL));
+          case KEY_HOLDER -> list.with(machine("caller", KEY, ProcessRole.ALL));
           case REMOVED -> list.with(machine("caller", KEY, ProcessRole.ALL).removed());
         };
     var stage =
@@ -212,7 +212,7 @@ class AdmissionDecisionTest {
           boolean onlyStores =
               switch (one.caller) {
                 case STORAGE_NODE -> true;
-                case MEMBER_WITH_KEYS, REMOVED -> false;
+                case KEY_HOLDER, REMOVED -> false;
                 case STRANGER ->
                     one.proof == Proof.SECRET
                         ? one.wished.equals(STORAGE)

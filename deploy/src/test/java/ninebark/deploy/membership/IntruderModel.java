@@ -180,7 +180,7 @@ public final class IntruderModel {
           Machine.of(name, name, ModelCluster.address(name), keys.fingerprint(), any(ROLES));
       ofThief.put(hidden, keys);
       if (stolen.holdsKeys() && !isLockedOut && !isCalm && random.nextInt(4) == 0) {
-        // Until its removal, a member with keys may write to the index.
+        // Until its removal, a key holder may write to the index.
         var _ = Machines.update(cluster.index, stored -> stored.with(hidden));
       }
     }

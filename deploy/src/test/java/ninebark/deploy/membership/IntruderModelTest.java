@@ -32,7 +32,7 @@ class IntruderModelTest {
         ".orElse(new Refused(\"it does not know this token\" + NEW_TOKEN))",
         ".orElseGet(() -> withSecret(key, applicant))",
         "gets for an old token"),
-    /** Any one member with keys could add an entry to a copy of the list, for ever. */
+    /** Any one key holder could add an entry to a copy of the list, for ever. */
     MAJORITY(
         "Membership",
         "ListVote.count(machines, keys.fingerprint(), copies)",
@@ -45,8 +45,11 @@ class IntruderModelTest {
         "difference.isEmpty() && difference.isPresent() ?",
         "trusts after the removal"),
     /** A member wrote into the index what other members had said. */
-    FIRST_HAND(
-        "MembershipFile", "current.firstHandList()", "current.machines()", "the index must keep");
+    AUTHORITATIVE_ONLY(
+        "MembershipFile",
+        "current.authoritativeList()",
+        "current.machines()",
+        "the index must keep");
 
     final String type;
     final String on;

@@ -72,7 +72,7 @@ class ListVoteTest {
   }
 
   @Test
-  void one_member_cannot_turn_a_member_with_keys_against_the_third() {
+  void one_member_cannot_turn_a_key_holder_against_the_third() {
     var copies = Map.of("a", before, "stolen", before.with(a.removed()).with(hidden));
 
     assertThat(ListVote.count(before, "b", copies).isMember("hidden")).isFalse();
