@@ -17,7 +17,7 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.placement.ClusterMapChange;
 import ninebark.storagenode.placement.Relocation;
-import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.ShardVerification;
 
 /**
  * The newest cluster map that this process knows, and the way to change it.
@@ -110,7 +110,7 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
     if (!hasLevel(GAPS_LEVEL)) {
       change(
           current ->
-              Verification.reportGaps(current, gaps)
+              ShardVerification.reportGaps(current, gaps)
                   .<Relocation.Result>map(Relocation.Result.Planned::new)
                   .orElseGet(
                       () -> new Relocation.Result.Refused("the cluster map has no such groups")));

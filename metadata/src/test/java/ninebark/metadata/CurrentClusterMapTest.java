@@ -24,7 +24,7 @@ import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.Relocation;
-import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.ShardVerification;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -152,7 +152,7 @@ class CurrentClusterMapTest {
             map.change(
                 now ->
                     new Relocation.Result.Planned(
-                        Verification.reportGaps(now, gaps).orElseThrow())))
+                        ShardVerification.reportGaps(now, gaps).orElseThrow())))
         .isInstanceOf(Relocation.Result.Planned.class);
   }
 
@@ -235,7 +235,7 @@ class CurrentClusterMapTest {
         () -> {
           for (int change = 0; change < changeCount; change++) {
             var next =
-                Verification.reportGaps(
+                ShardVerification.reportGaps(
                         stored(), Map.of(new GroupId(change % 3), Set.of(ShardSet.of(0))))
                     .orElseThrow();
             rows.submit(
@@ -250,7 +250,7 @@ class CurrentClusterMapTest {
                 new Command.PublishClusterMap(
                     stored().withGroups(stored().groups().subList(1, 24))));
           }
-          expected.add(Verification.reportGaps(stored(), gaps).orElseThrow());
+          expected.add(ShardVerification.reportGaps(stored(), gaps).orElseThrow());
         };
 
     writer.reportGaps(gaps);

@@ -8,9 +8,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import ninebark.bench.report.Machine;
-import ninebark.bench.report.Report;
-import ninebark.bench.report.Report.Ceiling;
+import ninebark.bench.report.BenchHost;
+import ninebark.bench.report.BenchResult;
+import ninebark.bench.report.BenchResult.Ceiling;
 import ninebark.bench.report.Summary;
 import ninebark.bench.units.ByteSizeConverter;
 import ninebark.bench.units.TimeSpanConverter;
@@ -54,12 +54,12 @@ public abstract class BenchCeiling implements Callable<Integer> {
       var ceilings = measure(new Trials(count, each));
       Summary.ceilings(ceilings, System.out);
       if (json.isPresent()) {
-        new Report(
-                Report.FORMAT,
+        new BenchResult(
+                BenchResult.FORMAT,
                 spec.name(),
                 startedAt.toString(),
                 new LinkedHashMap<>(),
-                Machine.current(),
+                BenchHost.current(),
                 ceilings,
                 List.of())
             .write(json.get());

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import ninebark.bench.report.Report.Ceiling;
+import ninebark.bench.report.BenchResult.Ceiling;
 
 /** Quick measurement of all limits of this machine, printed beside the result of a load. */
 public final class Ceilings {

@@ -9,7 +9,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import ninebark.bench.report.Report.Ceiling;
+import ninebark.bench.report.BenchResult.Ceiling;
 import ninebark.erasure.checksum.Crc;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.EncryptedLength;

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 import ninebark.bench.client.Endpoint;
 import ninebark.bench.client.Transport;
 import ninebark.bench.load.ClientSpeed;
-import ninebark.bench.report.Report.Ceiling;
+import ninebark.bench.report.BenchResult.Ceiling;
 
 /**
  * Limits of the loopback interface, with one event loop for the client and one for the server, as

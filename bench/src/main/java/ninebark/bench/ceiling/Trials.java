@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntFunction;
-import ninebark.bench.report.Report.Ceiling;
+import ninebark.bench.report.BenchResult.Ceiling;
 
 /** Repeats a measurement to determine its spread. Threads: one. */
 record Trials(int count, Duration each) {

@@ -4,7 +4,7 @@ import java.io.Serializable;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.SplittableRandom;
-import ninebark.bench.coder.Call;
+import ninebark.bench.coder.CoderCall;
 import ninebark.bench.coder.Driver;
 import ninebark.bench.coder.Layout;
 import ninebark.bench.coder.Shape;
@@ -33,14 +33,14 @@ record Batching(long bytes, int maxDecodes) implements Serializable {
   static Batching measure(Driver driver, Shape shape, Layout layout, boolean isExternal) {
     // Not zeros, for which a coder may have a shortcut.
     var data =
-        Content.RANDOM.generate(shape.k(), (int) layout.shardBytes(), new SplittableRandom(0));
+        DataPattern.RANDOM.generate(shape.k(), (int) layout.shardBytes(), new SplittableRandom(0));
     for (int shard = 0; shard < shape.k(); shard++) {
       driver.shard(layout, 0, shard).copyFrom(MemorySegment.ofArray(data[shard]));
     }
-    int encodes = isExternal ? stripesInTime(driver.prepare(Call.encode(shape), layout)) : 0;
+    int encodes = isExternal ? stripesInTime(driver.prepare(CoderCall.encode(shape), layout)) : 0;
     var shortest = layout.slice(0, driver.granularity().unitBytes());
-    driver.prepare(Call.encode(shape), shortest).run(0, 1);
-    var decode = Operation.DECODE.calls(shape, shape::usualRepairSources).getFirst();
+    driver.prepare(CoderCall.encode(shape), shortest).run(0, 1);
+    var decode = TimedOperation.DECODE.calls(shape, shape::usualRepairSources).getFirst();
     return new Batching(
         encodes * layout.shardBytes() * shape.k(), stripesInTime(driver.prepare(decode, shortest)));
   }

@@ -25,11 +25,11 @@ import ninebark.bench.coder.BuiltInCoder;
 import ninebark.bench.coder.CoderSource;
 import ninebark.bench.coder.Positions;
 import ninebark.bench.coder.Shape;
+import ninebark.bench.report.BenchHost;
 import ninebark.bench.report.CodecFiles;
 import ninebark.bench.report.CodecReport;
 import ninebark.bench.report.CodecTable;
 import ninebark.bench.report.LossFigures;
-import ninebark.bench.report.Machine;
 import ninebark.bench.report.Progress;
 import ninebark.bench.units.ByteSizeConverter;
 import ninebark.bench.units.TimeSpanConverter;
@@ -93,8 +93,8 @@ public final class BenchCodec implements Callable<Integer> {
       paramLabel = "NAME",
       split = ",",
       description = "${COMPLETION-CANDIDATES}. Default: encode,repair,decode.")
-  private List<Operation> operations =
-      List.of(Operation.ENCODE, Operation.REPAIR, Operation.DECODE);
+  private List<TimedOperation> operations =
+      List.of(TimedOperation.ENCODE, TimedOperation.REPAIR, TimedOperation.DECODE);
 
   @Option(
       names = "--erasures",
@@ -258,7 +258,7 @@ public final class BenchCodec implements Callable<Integer> {
     }
     sizes.forEach(size -> require("--size", size.bytes(), 1, MAX_SHARD_BYTES));
     range.ifPresent(size -> require("--range", size.bytes(), 1, MAX_SHARD_BYTES));
-    if (range.isPresent() && !operations.contains(Operation.RANGE)) {
+    if (range.isPresent() && !operations.contains(TimedOperation.RANGE)) {
       throw new IllegalArgumentException("--range: expected --operation range as well");
     }
     threads.forEach(count -> require("--threads", count, 1, MAX_THREADS));
@@ -277,7 +277,7 @@ public final class BenchCodec implements Callable<Integer> {
             operations.stream().distinct().toList(),
             range.orElse(ByteSize.parse("4KiB")).bytes(),
             caches.stream().distinct().toList(),
-            Math.clamp(COLD_FACTOR * Machine.lastCacheBytes(), MIN_COLD_BYTES, MAX_COLD_BYTES),
+            Math.clamp(COLD_FACTOR * BenchHost.lastCacheBytes(), MIN_COLD_BYTES, MAX_COLD_BYTES),
             threads.stream().distinct().toList(),
             forks,
             iterations,
@@ -292,7 +292,7 @@ public final class BenchCodec implements Callable<Integer> {
                 azCount,
                 sizes.stream().map(ByteSize::bytes).distinct().sorted().toList(),
                 losses(shapes)));
-    long memory = Machine.current().memoryBytes();
+    long memory = BenchHost.current().memoryBytes();
     if (memory > 0 && plan.memoryBytes() > memory / 4) {
       throw new IllegalArgumentException(
           "--size and --threads: the stripes need %s, expected at most a quarter of the memory, %s"
@@ -395,13 +395,13 @@ public final class BenchCodec implements Callable<Integer> {
     plan.coders().forEach(coder -> coders.put(coder.name(), coder.description()));
     var operations = new LinkedHashMap<String, String>();
     for (var operation : plan.operations()) {
-      if (operation == Operation.REPAIR && !plan.check().losses().isEmpty()) {
+      if (operation == TimedOperation.REPAIR && !plan.check().losses().isEmpty()) {
         plan.check()
             .losses()
             .forEach(
                 it ->
                     operations.put(
-                        LossFigures.operation(it.toString()), Operation.explanation(it)));
+                        LossFigures.operation(it.toString()), TimedOperation.explanation(it)));
       } else {
         operations.put(operation.toString(), operation.explanation());
       }
@@ -413,8 +413,8 @@ public final class BenchCodec implements Callable<Integer> {
         commandLine(plan),
         Versions.of(plan.coders(), results.versions()),
         parameters(plan),
-        Machine.current(),
-        Machine.vectorInstructions(),
+        BenchHost.current(),
+        BenchHost.vectorInstructions(),
         coders,
         operations,
         DurabilityFigures.assumptions(azCount),
@@ -445,7 +445,7 @@ public final class BenchCodec implements Callable<Integer> {
     }
     erased.forEach(text -> option.accept("--erased", List.of(text)));
     option.accept("--size", plan.shardSizes().stream().map(BenchCodec::exactSize).toList());
-    if (plan.operations().contains(Operation.RANGE)) {
+    if (plan.operations().contains(TimedOperation.RANGE)) {
       option.accept("--range", List.of(exactSize(plan.rangeBytes())));
     }
     option.accept("--cache", plan.caches());
@@ -472,8 +472,8 @@ public final class BenchCodec implements Callable<Integer> {
   private static Map<String, String> parameters(CodecPlan plan) {
     var parameters = new LinkedHashMap<String, String>();
     parameters.put("forks", String.valueOf(plan.forks()));
-    if (Machine.lastCacheBytes() > 0) {
-      parameters.put("L3 cache", new ByteSize(Machine.lastCacheBytes()).toString());
+    if (BenchHost.lastCacheBytes() > 0) {
+      parameters.put("L3 cache", new ByteSize(BenchHost.lastCacheBytes()).toString());
     }
     if (plan.caches().contains(Cache.cold)) {
       parameters.put("cold stripes", new ByteSize(plan.coldBytes()).toString());

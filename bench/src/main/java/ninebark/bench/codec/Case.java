@@ -3,7 +3,7 @@ package ninebark.bench.codec;
 import java.io.Serializable;
 import java.util.List;
 import java.util.function.IntFunction;
-import ninebark.bench.coder.Call;
+import ninebark.bench.coder.CoderCall;
 import ninebark.bench.coder.Granularity;
 import ninebark.bench.coder.Layout;
 import ninebark.bench.coder.Positions;
@@ -13,20 +13,20 @@ import ninebark.bench.report.LossFigures;
 /**
  * One thing to time.
  *
- * @param shardBytes as the user chose it, for {@link Operation#RANGE} the length of the range. The
- *     coder gets the next length that it accepts.
+ * @param shardBytes as the user chose it, for {@link TimedOperation#RANGE} the length of the range.
+ *     The coder gets the next length that it accepts.
  * @param coldBytes size of the stripes that a thread walks through; 0 for a hot cache
  * @param loss the chosen loss whose repair is timed, or an empty text for the operation's own calls
  * @param repairs the calls that repair that loss
  */
 record Case(
-    Operation operation,
+    TimedOperation operation,
     long shardBytes,
     long coldBytes,
     Batching batching,
     Granularity granularity,
     String loss,
-    List<Call> repairs)
+    List<CoderCall> repairs)
     implements Serializable {
   private static final int RANGE_MISALIGNMENT = 13;
 
@@ -43,7 +43,7 @@ record Case(
   private static final int TURN_BATCHES = 8;
 
   Case(
-      Operation operation,
+      TimedOperation operation,
       long shardBytes,
       long coldBytes,
       Batching batching,
@@ -67,8 +67,8 @@ record Case(
     return loss.isEmpty() ? operation.toString() : LossFigures.operation(loss);
   }
 
-  /** See {@link Operation#calls}. */
-  List<Call> calls(Shape shape, IntFunction<Positions> repairSources) {
+  /** See {@link TimedOperation#calls}. */
+  List<CoderCall> calls(Shape shape, IntFunction<Positions> repairSources) {
     return loss.isEmpty() ? operation.calls(shape, repairSources) : repairs;
   }
 
@@ -87,7 +87,7 @@ record Case(
   Layout layout(Shape shape) {
     long stripeBytes = shape.n() * Math.max(length(), MIN_COLD_SHARD_BYTES);
     int stripes = coldBytes == 0 ? 1 : (int) Math.max(2, Math.ceilDiv(coldBytes, stripeBytes));
-    int misalignment = operation == Operation.RANGE ? RANGE_MISALIGNMENT : 0;
+    int misalignment = operation == TimedOperation.RANGE ? RANGE_MISALIGNMENT : 0;
     return Layout.of(length(), stripes, granularity.misalignment(misalignment));
   }
 

@@ -36,7 +36,7 @@ final class CheckFork {
   private CheckFork() {}
 
   sealed interface Outcome {
-    record Correct(Findings findings, Batching batching) implements Outcome, Serializable {}
+    record Correct(CoderProperties findings, Batching batching) implements Outcome, Serializable {}
 
     record Unsupported() implements Outcome {}
 

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
-import ninebark.bench.coder.Call;
+import ninebark.bench.coder.CoderCall;
 import ninebark.bench.coder.CoderException;
 import ninebark.bench.coder.CoderSource;
 import ninebark.bench.coder.Driver;
@@ -52,7 +52,7 @@ public class CodecBenchmark {
   private Driver driver;
   private int iteration;
 
-  private List<Call> calls;
+  private List<CoderCall> calls;
   private Layout layout;
   private Driver.Batch[] batches;
   private int count;
@@ -100,10 +100,10 @@ public class CodecBenchmark {
   private void fillStripes(SplittableRandom random) {
     expected = new byte[shape.n()][(int) layout.shardBytes()];
     for (int shard = 0; shard < shape.k(); shard++) {
-      Content.randomize(expected[shard], 0, expected[shard].length, random);
+      DataPattern.randomize(expected[shard], 0, expected[shard].length, random);
       first(shard).copyFrom(MemorySegment.ofArray(expected[shard]));
     }
-    driver.prepare(Call.encode(shape), layout).run(0, 1);
+    driver.prepare(CoderCall.encode(shape), layout).run(0, 1);
     for (int shard = shape.k(); shard < shape.n(); shard++) {
       MemorySegment.ofArray(expected[shard]).copyFrom(first(shard));
     }
@@ -116,7 +116,7 @@ public class CodecBenchmark {
     }
   }
 
-  private void clearOutputs(Call call) {
+  private void clearOutputs(CoderCall call) {
     call.wanted().stream().forEach(shard -> first(shard).fill((byte) 0));
   }
 
@@ -168,7 +168,7 @@ public class CodecBenchmark {
       run(batches[checked]);
     }
     // The result of updates depends on their number.
-    if (call.function() != Call.Function.UPDATE) {
+    if (call.function() != CoderCall.Function.UPDATE) {
       for (int shard : call.wanted().toArray()) {
         if (!Arrays.equals(first(shard).toArray(ValueLayout.JAVA_BYTE), expected[shard])) {
           throw new CoderException("shard " + shard + " is wrong after repeated calls");

@@ -19,7 +19,7 @@ import ninebark.bench.coder.Shape;
 record CodecPlan(
     List<Entrant> coders,
     List<Shape> schemes,
-    List<Operation> operations,
+    List<TimedOperation> operations,
     long rangeBytes,
     List<Cache> caches,
     long coldBytes,
@@ -44,10 +44,10 @@ record CodecPlan(
   }
 
   /** Returns the cases for a coder, without sizes that are below its shortest shard. */
-  List<Case> cases(Findings found, int threads, Batching batching) {
+  List<Case> cases(CoderProperties found, int threads, Batching batching) {
     var cases = new ArrayList<Case>();
     for (var each : cases(found.operations(), found.granularity(), threads, batching)) {
-      if (each.operation() != Operation.REPAIR || found.losses().isEmpty()) {
+      if (each.operation() != TimedOperation.REPAIR || found.losses().isEmpty()) {
         cases.add(each);
         continue;
       }
@@ -63,12 +63,12 @@ record CodecPlan(
   }
 
   private List<Case> cases(
-      Set<Operation> supported, Granularity granularity, int threads, Batching batching) {
+      Set<TimedOperation> supported, Granularity granularity, int threads, Batching batching) {
     var cases = new ArrayList<Case>();
     for (var cache : caches) {
       long cold = cache == Cache.cold ? coldBytes / threads : 0;
       for (var operation : operations.stream().filter(supported::contains).toList()) {
-        for (long size : operation == Operation.RANGE ? List.of(rangeBytes) : shardSizes()) {
+        for (long size : operation == TimedOperation.RANGE ? List.of(rangeBytes) : shardSizes()) {
           if (size >= granularity.unitBytes()) {
             cases.add(new Case(operation, size, cold, batching, granularity));
           }
@@ -100,7 +100,7 @@ record CodecPlan(
     return new CodecPlan(
         coders,
         schemes,
-        List.of(Operation.ENCODE),
+        List.of(TimedOperation.ENCODE),
         rangeBytes,
         caches,
         coldBytes,

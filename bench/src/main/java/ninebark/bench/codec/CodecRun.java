@@ -42,9 +42,9 @@ final class CodecRun {
   private static final int LONGER = 4;
 
   /** The memory copy is only timed, and needs no check. */
-  private static final Findings MEMORY_COPY =
-      new Findings(
-          Set.of(Operation.ENCODE),
+  private static final CoderProperties MEMORY_COPY =
+      new CoderProperties(
+          Set.of(TimedOperation.ENCODE),
           Granularity.BYTES,
           "",
           List.of(),

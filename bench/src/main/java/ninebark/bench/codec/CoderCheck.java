@@ -15,7 +15,7 @@ import java.util.function.ObjDoubleConsumer;
 import java.util.stream.IntStream;
 import ninebark.bench.codec.GuardedCoder.Dirt;
 import ninebark.bench.codec.GuardedCoder.Stripe;
-import ninebark.bench.coder.Call;
+import ninebark.bench.coder.CoderCall;
 import ninebark.bench.coder.CoderException;
 import ninebark.bench.coder.Driver;
 import ninebark.bench.coder.Granularity;
@@ -80,8 +80,8 @@ final class CoderCheck {
   private final Consumer<String> steps;
   private final ObjDoubleConsumer<Stage> progress;
   private final GuardedCoder coder;
-  private final Set<Operation> operations =
-      EnumSet.of(Operation.ENCODE, Operation.DECODE, Operation.REPAIR);
+  private final Set<TimedOperation> operations =
+      EnumSet.of(TimedOperation.ENCODE, TimedOperation.DECODE, TimedOperation.REPAIR);
 
   /**
    * The choices of a check.
@@ -131,7 +131,7 @@ final class CoderCheck {
    * @param steps gets a description of each call before it is made
    * @param progress gets the current stage, and the share of it that is done
    */
-  static Findings run(
+  static CoderProperties run(
       LongFunction<Driver> open,
       Shape shape,
       Options options,
@@ -143,12 +143,12 @@ final class CoderCheck {
       long longest = granularity.roundUp(longestShard(shape, options.shardSizes));
       stride = GuardedCoder.stride(longest + granularity.unitBytes());
     }
-    Findings findings;
+    CoderProperties findings;
     Stripe stripe;
     try (var driver = open.apply(stride)) {
       var check = new CoderCheck(driver, shape, options, steps, progress);
       findings = check.everything();
-      stripe = check.unaligned(Content.RANDOM, PATTERN_LENGTHS.getLast());
+      stripe = check.unaligned(DataPattern.RANDOM, PATTERN_LENGTHS.getLast());
     }
     // A repair usually runs in a process that has not encoded anything.
     try (var driver = open.apply(stride)) {
@@ -165,9 +165,9 @@ final class CoderCheck {
     return shardSizes.stream().reduce(own, Math::max);
   }
 
-  private Findings everything() {
+  private CoderProperties everything() {
     // Simple faults come first, so that their message is not about a matrix.
-    var first = unaligned(Content.RANDOM, PATTERN_LENGTHS.getFirst());
+    var first = unaligned(DataPattern.RANDOM, PATTERN_LENGTHS.getFirst());
     few(shape.all()).forEach(lost -> decode(first, Positions.of(lost), Dirt.RANDOM));
     var ranks = recoverMatrix();
     progress.accept(Stage.RANKS, 0);
@@ -194,7 +194,7 @@ final class CoderCheck {
         !patterns.isSample()
             ? patterns.shares(shape)
             : isProven ? proven.shares() : Collections.nCopies(shape.tolerance(), 1.0);
-    return new Findings(
+    return new CoderProperties(
         operations,
         granularity,
         driver.version(),
@@ -225,8 +225,8 @@ final class CoderCheck {
   }
 
   private void everyPattern(List<Positions> patterns) {
-    var odd = PATTERN_LENGTHS.stream().map(it -> unaligned(Content.RANDOM, it)).toList();
-    var even = aligned(Content.MIXED, ALIGNED_PATTERN_LENGTH);
+    var odd = PATTERN_LENGTHS.stream().map(it -> unaligned(DataPattern.RANDOM, it)).toList();
+    var even = aligned(DataPattern.MIXED, ALIGNED_PATTERN_LENGTH);
     for (int i = 0; i < patterns.size(); i++) {
       progress.accept(Stage.PATTERNS, (double) i / patterns.size());
       var lost = patterns.get(i);
@@ -253,9 +253,9 @@ final class CoderCheck {
 
   /** Repairs each position, and returns the cost of each repair. */
   List<CodeFigures.Repair> everyRepair() {
-    var odd = unaligned(Content.RANDOM, PATTERN_LENGTHS.getLast());
+    var odd = unaligned(DataPattern.RANDOM, PATTERN_LENGTHS.getLast());
     // The time for all positions grows with the square of their number.
-    var even = aligned(Content.RANDOM, shape.isWide() ? TRAFFIC_LENGTH / 8 : TRAFFIC_LENGTH);
+    var even = aligned(DataPattern.RANDOM, shape.isWide() ? TRAFFIC_LENGTH / 8 : TRAFFIC_LENGTH);
     int[] azs = shape.azOfEachShard(options.azCount);
     var costs = new ArrayList<CodeFigures.Repair>();
     boolean readsWholeShards = true;
@@ -269,14 +269,14 @@ final class CoderCheck {
     // A code with sub-chunks mixes different offsets of its shards, so a range is no stripe.
     if (readsWholeShards && granularity.subPacketization() == 1) {
       few(shape.data()).forEach(lost -> range(even, lost));
-      operations.add(Operation.RANGE);
+      operations.add(TimedOperation.RANGE);
     }
     return costs;
   }
 
   /** Repairs the patterns of each chosen loss, and returns their figures. */
   List<LossSurvey.Result> everyLoss(LossSurvey.Decodability code) {
-    var stripe = aligned(Content.RANDOM, LOSS_LENGTH);
+    var stripe = aligned(DataPattern.RANDOM, LOSS_LENGTH);
     var survey = new LossSurvey(driver, options, code, stripe.length(), it -> repair(stripe, it));
     var results = new ArrayList<LossSurvey.Result>();
     for (var loss : options.losses) {
@@ -291,11 +291,11 @@ final class CoderCheck {
 
   /** Returns the mean number of parities that change if one data shard gets other bytes. */
   private double updatedParities() {
-    var before = aligned(Content.RANDOM, PATTERN_LENGTHS.getFirst());
+    var before = aligned(DataPattern.RANDOM, PATTERN_LENGTHS.getFirst());
     long changed = 0;
     for (int shard = 0; shard < shape.k(); shard++) {
       var data = before.shards().clone();
-      data[shard] = Content.RANDOM.generate(1, before.length(), random)[0];
+      data[shard] = DataPattern.RANDOM.generate(1, before.length(), random)[0];
       var after = coder.encode(before.with(data), Dirt.RANDOM).shards();
       changed +=
           shape.parity().stream().filter(i -> !Arrays.equals(before.shards()[i], after[i])).count();
@@ -304,27 +304,27 @@ final class CoderCheck {
   }
 
   private void optionalFunctions() {
-    var stripe = unaligned(Content.RANDOM, PATTERN_LENGTHS.getLast());
-    if (supports(Call.verify(shape), stripe)) {
-      operations.add(Operation.VERIFY);
+    var stripe = unaligned(DataPattern.RANDOM, PATTERN_LENGTHS.getLast());
+    if (supports(CoderCall.verify(shape), stripe)) {
+      operations.add(TimedOperation.VERIFY);
       shape.all().stream().forEach(shard -> verify(stripe, shard));
-      var brief = aligned(Content.RANDOM, ALL_LENGTHS_TO);
+      var brief = aligned(DataPattern.RANDOM, ALL_LENGTHS_TO);
       for (int at : spread(IntStream.range(0, brief.length()).boxed().toList(), 256)) {
         requireMismatch(brief, at % Byte.SIZE, Positions.of(0), at);
         requireMismatch(brief, at % Byte.SIZE, Positions.of(shape.n() - 1), at);
       }
       verifyFlipsThatCancel(stripe);
     }
-    if (supports(Call.update(shape, 0), stripe)) {
-      operations.add(Operation.UPDATE);
-      shape.data().stream().forEach(shard -> update(stripe, shard, Content.RANDOM));
+    if (supports(CoderCall.update(shape, 0), stripe)) {
+      operations.add(TimedOperation.UPDATE);
+      shape.data().stream().forEach(shard -> update(stripe, shard, DataPattern.RANDOM));
     }
   }
 
   private void everyContent() {
     each(
         Stage.CONTENTS,
-        List.of(Content.values()),
+        List.of(DataPattern.values()),
         content -> {
           var even = aligned(content, ALIGNED_PATTERN_LENGTH);
           few(shape.all()).forEach(lost -> repair(even, lost));
@@ -337,7 +337,7 @@ final class CoderCheck {
           everyOperation(aligned(content, LONG_CONTENT_LENGTH), content);
         });
     for (int special : few(shape.data())) {
-      var some = aligned(Content.RANDOM, ALIGNED_PATTERN_LENGTH);
+      var some = aligned(DataPattern.RANDOM, ALIGNED_PATTERN_LENGTH);
       for (boolean isZero : List.of(true, false)) {
         var data = new byte[shape.k()][];
         Arrays.setAll(
@@ -363,11 +363,11 @@ final class CoderCheck {
         Stage.LENGTHS,
         Arrays.stream(lengths()).boxed().toList(),
         length -> {
-          var stripe = aligned(Content.RANDOM, length);
+          var stripe = aligned(DataPattern.RANDOM, length);
           few(shape.all()).forEach(lost -> decode(stripe, Positions.of(lost), Dirt.RANDOM));
           decodeInPart(stripe);
-          everyOperation(stripe, Content.RANDOM);
-          everyOperation(unaligned(Content.RANDOM, length), Content.RANDOM);
+          everyOperation(stripe, DataPattern.RANDOM);
+          everyOperation(unaligned(DataPattern.RANDOM, length), DataPattern.RANDOM);
         });
   }
 
@@ -380,11 +380,11 @@ final class CoderCheck {
         Stage.GUARD_PAGES,
         lengths,
         length -> {
-          var data = Content.RANDOM.generate(shape.k(), length, random);
+          var data = DataPattern.RANDOM.generate(shape.k(), length, random);
           for (var layout :
               List.of(Layout.beforeGuardPages(length), Layout.afterGuardPages(length))) {
-            var stripe = new Stripe(layout, data, Content.RANDOM.toString());
-            everyOperation(coder.encode(stripe, Dirt.RANDOM), Content.RANDOM);
+            var stripe = new Stripe(layout, data, DataPattern.RANDOM.toString());
+            everyOperation(coder.encode(stripe, Dirt.RANDOM), DataPattern.RANDOM);
           }
         });
   }
@@ -394,8 +394,9 @@ final class CoderCheck {
     for (int distance : List.of(1, 2, 4, 8, 16, 32, 63)) {
       int bytes = granularity.misalignment(distance);
       for (int length : List.of(ALIGNED_PATTERN_LENGTH, PATTERN_LENGTHS.getLast())) {
-        everyOperation(encoded(Content.RANDOM, valid(length), 128 + bytes, 0), Content.RANDOM);
-        everyOperation(encoded(Content.RANDOM, valid(length), 64, bytes), Content.RANDOM);
+        everyOperation(
+            encoded(DataPattern.RANDOM, valid(length), 128 + bytes, 0), DataPattern.RANDOM);
+        everyOperation(encoded(DataPattern.RANDOM, valid(length), 64, bytes), DataPattern.RANDOM);
       }
     }
   }
@@ -403,39 +404,43 @@ final class CoderCheck {
   /** Coders split long shards into pieces, or among threads, and have other shortcuts for them. */
   private void timedSize(long size) {
     int length = Math.toIntExact(granularity.roundUp(size));
-    var stripe = encoded(Content.RANDOM, length, 0, 0);
-    everyOperation(stripe, Content.RANDOM);
+    var stripe = encoded(DataPattern.RANDOM, length, 0, 0);
+    everyOperation(stripe, DataPattern.RANDOM);
     decodeInPart(stripe);
     // The timing repairs all positions, but compares only one of them after each iteration.
     IntStream.range(1, shape.n()).forEach(lost -> repair(stripe, lost));
     int odd = granularity.misalignment(13);
     int longer = length + granularity.unitBytes();
     var runs = ErasurePatterns.runs(shape);
-    decode(encoded(Content.HOLES, longer, odd, odd), runs.getFirst(), Dirt.RANDOM);
+    decode(encoded(DataPattern.HOLES, longer, odd, odd), runs.getFirst(), Dirt.RANDOM);
     for (var content :
-        List.of(Content.ZEROS, Content.SHORT_OBJECT, Content.INNER_BYTE, Content.PERIOD_4096)) {
+        List.of(
+            DataPattern.ZEROS,
+            DataPattern.SHORT_OBJECT,
+            DataPattern.INNER_BYTE,
+            DataPattern.PERIOD_4096)) {
       decode(encoded(content, length, 0, 0), runs.getFirst(), Dirt.RANDOM);
     }
   }
 
-  private void everyOperation(Stripe stripe, Content content) {
+  private void everyOperation(Stripe stripe, DataPattern content) {
     roundTrip(stripe, Dirt.RANDOM, 2);
     repair(stripe, 0);
     optionalOperations(stripe, content);
   }
 
-  private void optionalOperations(Stripe stripe, Content content) {
-    if (operations.contains(Operation.VERIFY)) {
+  private void optionalOperations(Stripe stripe, DataPattern content) {
+    if (operations.contains(TimedOperation.VERIFY)) {
       verify(stripe, shape.n() - 1);
     }
-    if (operations.contains(Operation.UPDATE)) {
+    if (operations.contains(TimedOperation.UPDATE)) {
       update(stripe, shape.k() - 1, content);
     }
   }
 
   /** Requires the same parities from a second encoding, and the data from these parities. */
   private void roundTrip(Stripe stripe, Dirt dirt, int patternCount) {
-    coder.compute("second encode into other dirty buffers", Call.encode(shape), stripe, dirt);
+    coder.compute("second encode into other dirty buffers", CoderCall.encode(shape), stripe, dirt);
     var runs = ErasurePatterns.runs(shape);
     // The first run alone needs all parities, unless they are local or more than the data shards.
     int count = shape.l() == 0 && shape.m() <= shape.k() ? patternCount : FEW;
@@ -460,28 +465,28 @@ final class CoderCheck {
     return (int) granularity.roundUp(Math.min(length, longestShard(shape, List.of())));
   }
 
-  private Stripe aligned(Content content, int length) {
+  private Stripe aligned(DataPattern content, int length) {
     return encoded(content, valid(length), 0, 0);
   }
 
-  private Stripe unaligned(Content content, int length) {
+  private Stripe unaligned(DataPattern content, int length) {
     int odd = granularity.misalignment(length | 1);
     return encoded(content, valid(length), odd, odd);
   }
 
-  private Stripe encoded(Content content, int length, int shift, int skew) {
+  private Stripe encoded(DataPattern content, int length, int shift, int skew) {
     var data = content.generate(shape.k(), length, random);
     var layout = GuardedCoder.layout(length, shift, skew);
     return coder.encode(new Stripe(layout, data, content.toString()), Dirt.RANDOM);
   }
 
   private void decode(Stripe stripe, Positions lost, Dirt dirt) {
-    var call = Call.decode(shape.all().minus(lost), lost);
+    var call = CoderCall.decode(shape.all().minus(lost), lost);
     coder.compute("decode of lost shards " + lost, call, stripe, dirt);
   }
 
   private void decodeOnly(Stripe stripe, Positions lost, int wanted) {
-    var call = Call.decode(shape.all().minus(lost), Positions.of(wanted));
+    var call = CoderCall.decode(shape.all().minus(lost), Positions.of(wanted));
     coder.compute(
         "decode of only shard " + wanted + " of lost shards " + lost, call, stripe, Dirt.RANDOM);
   }
@@ -541,15 +546,15 @@ final class CoderCheck {
       Arrays.setAll(shards, i -> Arrays.copyOfRange(whole.shards()[i], from, from + length));
       coder.compute(
           "degraded read of shard " + lost + " from byte " + from,
-          Call.decode(sources, Positions.of(lost)),
+          CoderCall.decode(sources, Positions.of(lost)),
           new Stripe(whole.layout().slice(from, length), shards, whole.content()),
           Dirt.RANDOM);
     }
   }
 
-  private boolean supports(Call call, Stripe stripe) {
+  private boolean supports(CoderCall call, Stripe stripe) {
     try {
-      coder.call(Operation.valueOf(call.function().name()).toString(), call, stripe);
+      coder.call(TimedOperation.valueOf(call.function().name()).toString(), call, stripe);
       return true;
     } catch (UnsupportedOperationException missing) {
       return false;
@@ -557,7 +562,7 @@ final class CoderCheck {
   }
 
   private void verify(Stripe stripe, int damaged) {
-    if (!coder.call("verify of an intact stripe", Call.verify(shape), stripe)) {
+    if (!coder.call("verify of an intact stripe", CoderCall.verify(shape), stripe)) {
       throw new CoderException("reports a mismatch, expected none");
     }
     int length = stripe.length();
@@ -589,13 +594,13 @@ final class CoderCheck {
     var step =
         ("verify with bit " + bit + " flipped in bytes " + Positions.of(offsets))
             + (" of shards " + damaged);
-    if (coder.call(step, Call.verify(shape), stripe.with(inputs))) {
+    if (coder.call(step, CoderCall.verify(shape), stripe.with(inputs))) {
       throw new CoderException("reports no mismatch, expected one");
     }
   }
 
   /** Requires that an update by a difference of this content gives the parities of an encoding. */
-  private void update(Stripe stripe, int changed, Content content) {
+  private void update(Stripe stripe, int changed, DataPattern content) {
     var delta = content.generate(1, stripe.length(), random)[0];
     var data = stripe.shards().clone();
     data[changed] = data[changed].clone();
@@ -606,7 +611,7 @@ final class CoderCheck {
     var inputs = stripe.shards().clone();
     shape.data().stream()
         .forEach(i -> inputs[i] = i == changed ? delta : coder.noise(delta.length));
-    var call = Call.update(shape, changed);
+    var call = CoderCall.update(shape, changed);
     coder.call("update of shard " + changed, call, stripe.with(inputs));
     coder.expect(expected, call.wanted());
   }

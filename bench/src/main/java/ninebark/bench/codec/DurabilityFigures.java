@@ -21,7 +21,7 @@ final class DurabilityFigures {
 
   private DurabilityFigures() {}
 
-  static CodeFigures of(Shape shape, Findings findings) {
+  static CodeFigures of(Shape shape, CoderProperties findings) {
     // A drive holds all positions equally often, so its repair has their mean traffic.
     var timeToRepair =
         REPAIR.mean(CodeFigures.mean(findings.repairs(), CodeFigures.Repair::traffic));

@@ -142,7 +142,7 @@ final class GeneratorRecovery {
   }
 
   private boolean predictsRandomData(List<int[]> symbols, List<BinaryCode> codes) {
-    var shards = encode.apply(Content.RANDOM.generate(shape.k(), length, random));
+    var shards = encode.apply(DataPattern.RANDOM.generate(shape.k(), length, random));
     for (int i = 0; i < symbols.size(); i++) {
       int[] symbol = symbols.get(i);
       long[] values = Arrays.stream(shards).mapToLong(it -> value(it, symbol)).toArray();

@@ -6,7 +6,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
-import ninebark.bench.coder.Call;
+import ninebark.bench.coder.CoderCall;
 import ninebark.bench.coder.CoderException;
 import ninebark.bench.coder.Driver;
 import ninebark.bench.coder.Layout;
@@ -63,7 +63,7 @@ final class GuardedCoder {
     this.shape = shape;
     this.random = random;
     this.steps = steps;
-    Content.randomize(noiseSource, 0, noiseSource.length, random);
+    DataPattern.randomize(noiseSource, 0, noiseSource.length, random);
   }
 
   /**
@@ -90,7 +90,7 @@ final class GuardedCoder {
     for (int parity = shape.k(); parity < shards.length; parity++) {
       shards[parity] = dirt(dirt, data.length());
     }
-    call("encode", Call.encode(shape), data.with(shards));
+    call("encode", CoderCall.encode(shape), data.with(shards));
     for (int parity = shape.k(); parity < shards.length; parity++) {
       shards[parity] = driver.shard(data.layout, 0, parity).toArray(JAVA_BYTE);
     }
@@ -98,7 +98,7 @@ final class GuardedCoder {
   }
 
   /** Makes a call that must compute the wanted shards of a stripe from its present shards. */
-  void compute(String step, Call call, Stripe stripe, Dirt dirt) {
+  void compute(String step, CoderCall call, Stripe stripe, Dirt dirt) {
     var inputs = stripe.shards.clone();
     for (int shard = 0; shard < inputs.length; shard++) {
       if (!call.present().contains(shard)) {
@@ -115,7 +115,7 @@ final class GuardedCoder {
   }
 
   /** Makes a call with exactly these shards. Returns false if it reports a mismatch. */
-  boolean call(String step, Call call, Stripe inputs) {
+  boolean call(String step, CoderCall call, Stripe inputs) {
     var layout = inputs.layout;
     int length = inputs.length();
     boolean isAligned = (layout.offset() | layout.stride()) % Layout.LINE_BYTES == 0;

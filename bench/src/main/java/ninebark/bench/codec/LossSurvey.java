@@ -12,13 +12,13 @@ import java.util.function.DoubleConsumer;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import ninebark.bench.coder.Call;
+import ninebark.bench.coder.CoderCall;
 import ninebark.bench.coder.Driver;
 import ninebark.bench.coder.Positions;
 import ninebark.bench.coder.Shape;
 import ninebark.bench.report.CodeFigures;
-import ninebark.bench.report.Estimate;
 import ninebark.bench.report.LossFigures;
+import ninebark.bench.report.MeasuredValue;
 import ninebark.erasure.durability.DecodablePatterns;
 
 /**
@@ -62,9 +62,9 @@ final class LossSurvey {
    *
    * @param timed the calls that repair the patterns which are to be timed
    */
-  record Result(Loss loss, LossFigures figures, List<Call> timed) implements Serializable {}
+  record Result(Loss loss, LossFigures figures, List<CoderCall> timed) implements Serializable {}
 
-  private record Repaired(List<Call> calls, double traffic, double crossAzTraffic) {}
+  private record Repaired(List<CoderCall> calls, double traffic, double crossAzTraffic) {}
 
   /**
    * @param prove requires that the coder repairs shards of this length from only the given ranges
@@ -94,12 +94,12 @@ final class LossSurvey {
         repairs.add(repair(patterns.get(i)));
       }
     }
-    var share = Estimate.exactly(repairs.size() / Math.max(1.0, patterns.size()));
+    var share = MeasuredValue.exactly(repairs.size() / Math.max(1.0, patterns.size()));
     if (isSample) {
       share =
           loss.count() <= code.shares.size()
-              ? Estimate.exactly(code.shares.get(loss.count() - 1))
-              : Estimate.ofShare(repairs.size(), patterns.size());
+              ? MeasuredValue.exactly(code.shares.get(loss.count() - 1))
+              : MeasuredValue.ofShare(repairs.size(), patterns.size());
     }
     var figures =
         new LossFigures(
@@ -185,18 +185,20 @@ final class LossSurvey {
         costs.stream().mapToDouble(CodeFigures.Repair::crossAzTraffic).sum());
   }
 
-  private Estimate mean(
+  private MeasuredValue mean(
       List<Repaired> repairs, ToDoubleFunction<Repaired> figure, boolean isSample) {
     double[] values = repairs.stream().mapToDouble(figure).toArray();
     if (!isSample || values.length == 0) {
-      return Estimate.exactly(Arrays.stream(values).average().orElse(0));
+      return MeasuredValue.exactly(Arrays.stream(values).average().orElse(0));
     }
     // A single repair says nothing about the others.
-    return values.length == 1 ? new Estimate(values[0], 0, shape.n()) : Estimate.ofMean(values);
+    return values.length == 1
+        ? new MeasuredValue(values[0], 0, shape.n())
+        : MeasuredValue.ofMean(values);
   }
 
   /** Takes quantiles of the traffic, so that cheap and costly repairs keep their proportion. */
-  private static List<Call> timed(List<Repaired> repairs) {
+  private static List<CoderCall> timed(List<Repaired> repairs) {
     var sorted = repairs.stream().sorted(Comparator.comparingDouble(Repaired::traffic)).toList();
     int count = Math.min(TIMED_PATTERNS, sorted.size());
     return IntStream.range(0, count)

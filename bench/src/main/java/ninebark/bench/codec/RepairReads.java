@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import ninebark.bench.coder.Call;
 import ninebark.bench.coder.Coder.Read;
+import ninebark.bench.coder.CoderCall;
 import ninebark.bench.coder.CoderException;
 import ninebark.bench.coder.Driver;
 import ninebark.bench.coder.Positions;
@@ -80,8 +80,8 @@ record RepairReads(Positions lost, long shardBytes, List<Read> ranges) {
     return Positions.of(ranges.stream().mapToInt(Read::shard));
   }
 
-  Call call() {
-    return Call.decode(sources(), lost);
+  CoderCall call() {
+    return CoderCall.decode(sources(), lost);
   }
 
   boolean areWholeShards() {

@@ -33,13 +33,13 @@ public sealed interface Driver extends AutoCloseable permits InProcessDriver, Ex
 
   MemorySegment shard(Layout layout, int stripe, int shard);
 
-  Batch prepare(Call call, Layout layout);
+  Batch prepare(CoderCall call, Layout layout);
 
   /**
    * Makes one call while the {@linkplain Layout#hasGuardPages guard pages} of the layout are
    * unreadable. Returns false if a verification found a mismatch.
    */
-  boolean runBetweenGuardPages(Call call, Layout layout);
+  boolean runBetweenGuardPages(CoderCall call, Layout layout);
 
   /** See {@link Coder#repairReads}. */
   List<Coder.Read> repairReads(Positions lost, long shardBytes);

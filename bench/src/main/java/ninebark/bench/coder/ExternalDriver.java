@@ -128,7 +128,7 @@ final class ExternalDriver implements Driver {
    * unreadable. So the file is cut off behind the last shard, which alone gets a guard page.
    */
   @Override
-  public boolean runBetweenGuardPages(Call call, Layout layout) {
+  public boolean runBetweenGuardPages(CoderCall call, Layout layout) {
     var guard = memory.asSlice(n * layout.stride() - GuardPages.PAGE_BYTES, GuardPages.PAGE_BYTES);
     var content = ByteBuffer.allocate(GuardPages.PAGE_BYTES).put(guard.asByteBuffer()).flip();
     try {
@@ -145,14 +145,14 @@ final class ExternalDriver implements Driver {
   }
 
   @Override
-  public Batch prepare(Call call, Layout layout) {
+  public Batch prepare(CoderCall call, Layout layout) {
     var start =
         call.function().name().toLowerCase(Locale.ROOT)
             + (" " + call.states(n) + " " + layout.shardBytes() + " ");
     var distances = " " + layout.stride() + " " + layout.step() + " ";
     return (first, count) -> {
       var reply = ask(start + (layout.offset() + first * layout.step()) + distances + count);
-      if (call.function() == Call.Function.VERIFY && reply.equals("mismatch")) {
+      if (call.function() == CoderCall.Function.VERIFY && reply.equals("mismatch")) {
         return false;
       }
       expectOk(reply);
@@ -165,7 +165,7 @@ final class ExternalDriver implements Driver {
     var request =
         lost.size() == 1
             ? "reads " + lost.toArray()[0]
-            : "reads-several " + Call.repair(lost, n).states(n);
+            : "reads-several " + CoderCall.repair(lost, n).states(n);
     var reply = ask(request + " " + shardBytes);
     var words = reply.split(" +", -1);
     var reads = new ArrayList<Coder.Read>();

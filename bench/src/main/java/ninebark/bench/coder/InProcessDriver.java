@@ -61,7 +61,7 @@ final class InProcessDriver implements Driver {
   }
 
   @Override
-  public Batch prepare(Call call, Layout layout) {
+  public Batch prepare(CoderCall call, Layout layout) {
     var stripes = stripes(layout);
     var decoder = decoder(call);
     int changed = call.present().stream().findFirst().orElse(0);
@@ -81,7 +81,7 @@ final class InProcessDriver implements Driver {
   }
 
   @Override
-  public boolean runBetweenGuardPages(Call call, Layout layout) {
+  public boolean runBetweenGuardPages(CoderCall call, Layout layout) {
     var pages = new ArrayList<MemorySegment>();
     // Pages of the Java heap cannot be protected.
     if (!coder.needsArrays()) {
@@ -106,7 +106,7 @@ final class InProcessDriver implements Driver {
     return lastStripes;
   }
 
-  private Consumer<MemorySegment[]> decoder(Call call) {
+  private Consumer<MemorySegment[]> decoder(CoderCall call) {
     if (coder instanceof WideCoder wide) {
       return shards -> wide.decode(shards, call.present(), call.wanted());
     }

@@ -53,7 +53,7 @@ final class LibraryCoder implements WideCoder {
   private final MemorySegment ranges = Arena.ofAuto().allocate(JAVA_LONG, 3L * MAX_READS);
 
   /** The pattern that {@link #states} contains. */
-  private Call pattern = Call.decode(Positions.NONE, Positions.NONE);
+  private CoderCall pattern = CoderCall.decode(Positions.NONE, Positions.NONE);
 
   private LibraryCoder(SymbolLookup symbols, MemorySegment coder, int n) {
     this.n = n;
@@ -154,7 +154,7 @@ final class LibraryCoder implements WideCoder {
   @Override
   public void decode(MemorySegment[] shards, Positions present, Positions wanted) {
     if (!pattern.present().equals(present) || !pattern.wanted().equals(wanted)) {
-      pattern = Call.decode(present, wanted);
+      pattern = CoderCall.decode(present, wanted);
       states.setString(0, pattern.states(shards.length));
     }
     try {
@@ -202,7 +202,7 @@ final class LibraryCoder implements WideCoder {
     if (readsSeveral.isEmpty()) {
       return List.of();
     }
-    pattern = Call.repair(lost, n);
+    pattern = CoderCall.repair(lost, n);
     states.setString(0, pattern.states(n));
     int count;
     try {

@@ -21,9 +21,9 @@ import ninebark.bench.client.PayloadSigning;
 import ninebark.bench.client.RequestSigner;
 import ninebark.bench.client.RequestWriter;
 import ninebark.bench.client.Transport;
-import ninebark.bench.report.Machine;
+import ninebark.bench.report.BenchHost;
+import ninebark.bench.report.BenchResult;
 import ninebark.bench.report.Progress;
-import ninebark.bench.report.Report;
 import ninebark.bench.report.Summary;
 import ninebark.bench.units.ByteSizeConverter;
 import ninebark.bench.units.ObjectSizes;
@@ -52,7 +52,7 @@ public class BenchS3 implements Callable<Integer> {
   /** Measures the limits of this machine, for a folder on the server's device. */
   @FunctionalInterface
   public interface CeilingSource {
-    List<Report.Ceiling> measure(Path folder) throws IOException, InterruptedException;
+    List<BenchResult.Ceiling> measure(Path folder) throws IOException, InterruptedException;
   }
 
   /** The exit code after a response with wrong data. */
@@ -294,7 +294,8 @@ public class BenchS3 implements Callable<Integer> {
   public Integer call() throws InterruptedException, IOException {
     checkUsage();
     var signer = signer();
-    var ceilings = withCeilings ? ceilingSource.measure(ceilingsFolder) : List.<Report.Ceiling>of();
+    var ceilings =
+        withCeilings ? ceilingSource.measure(ceilingsFolder) : List.<BenchResult.Ceiling>of();
     int loops =
         clientThreads > 0
             ? clientThreads
@@ -347,7 +348,10 @@ public class BenchS3 implements Callable<Integer> {
   }
 
   private int measure(
-      Transport transport, RequestSigner signer, List<Report.Ceiling> ceilings, Progress progress)
+      Transport transport,
+      RequestSigner signer,
+      List<BenchResult.Ceiling> ceilings,
+      Progress progress)
       throws SetUpException, InterruptedException, IOException {
     var startedAt = Instant.now();
     var objects =
@@ -404,11 +408,11 @@ public class BenchS3 implements Callable<Integer> {
     }
   }
 
-  private Plan plan(LoadObjects objects, S3Steps steps) {
+  private WorkloadState plan(LoadObjects objects, S3Steps steps) {
     long fitting = (long) Math.max(1, DEFAULT_BYTES / Math.max(1, sizes.meanBytes()));
     long usual = Math.max(concurrency, Math.min(DEFAULT_KEYS, fitting));
     long ready = workload.prepared() ? keys > 0 ? keys : usual : 0;
-    return new Plan(
+    return new WorkloadState(
         objects,
         steps,
         seed,
@@ -439,7 +443,7 @@ public class BenchS3 implements Callable<Integer> {
   }
 
   private void prepareObjects(
-      Plan plan, Transport transport, RequestWriter writer, Progress progress)
+      WorkloadState plan, Transport transport, RequestWriter writer, Progress progress)
       throws InterruptedException, SetUpException {
     var next = new AtomicLong();
     var ended =
@@ -453,7 +457,7 @@ public class BenchS3 implements Callable<Integer> {
     if (run.total().count() < plan.keys()) {
       var why =
           run.errors().stream()
-              .max(Comparator.comparingLong(Report.ErrorCount::count))
+              .max(Comparator.comparingLong(BenchResult.ErrorCount::count))
               .map(error -> error.code() + ": " + error.message())
               .orElse("no error reported");
       throw new SetUpException(
@@ -473,7 +477,7 @@ public class BenchS3 implements Callable<Integer> {
         List.of());
   }
 
-  private void cleanUp(LoadBucket bucket, Plan plan) throws InterruptedException {
+  private void cleanUp(LoadBucket bucket, WorkloadState plan) throws InterruptedException {
     try {
       bucket.cleanUp(workload == Workload.VERSIONED, plan.nextNew().get());
     } catch (SetUpException left) {
@@ -495,15 +499,16 @@ public class BenchS3 implements Callable<Integer> {
             state.errors()));
   }
 
-  private int finish(Instant startedAt, List<Report.Ceiling> ceilings, List<LoadRun.Ended> runs)
+  private int finish(
+      Instant startedAt, List<BenchResult.Ceiling> ceilings, List<LoadRun.Ended> runs)
       throws IOException {
     var report =
-        new Report(
-            Report.FORMAT,
+        new BenchResult(
+            BenchResult.FORMAT,
             "s3 " + workload,
             startedAt.toString(),
             parameters(),
-            Machine.current(),
+            BenchHost.current(),
             ceilings,
             runs.stream().map(LoadRun.Ended::run).toList());
     out()

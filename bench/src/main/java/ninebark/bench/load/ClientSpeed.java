@@ -30,7 +30,7 @@ public record ClientSpeed(double requestsPerSecond, double clientCpuMicros) {
     var objects = new LoadObjects("ninebark-bench", "bench/", 1, new ObjectSizes.Fixed(bytes));
     var steps = new S3Steps(objects, false);
     var plan =
-        new Plan(
+        new WorkloadState(
             objects,
             steps,
             1,

@@ -23,7 +23,7 @@ import ninebark.bench.client.ClientConnection;
 import ninebark.bench.client.Outcome;
 import ninebark.bench.client.RequestWriter;
 import ninebark.bench.client.Transport;
-import ninebark.bench.report.Report;
+import ninebark.bench.report.BenchResult;
 
 /**
  * One load test: workers with one connection each follow their scripts for some time.
@@ -55,7 +55,7 @@ final class LoadRun {
       Duration timeout,
       List<ProcessHandle> servers) {}
 
-  record Ended(Report.Run run, Optional<String> corruption, Optional<String> abortReason) {}
+  record Ended(BenchResult.Run run, Optional<String> corruption, Optional<String> abortReason) {}
 
   /**
    * The progress of a run, for display: first of the warm-up, then of the measurement, each from 0.

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import ninebark.bench.report.Report;
+import ninebark.bench.report.BenchResult;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.IntCountsHistogram;
 
@@ -123,7 +123,7 @@ final class Recorder {
     corruption = corruption.or(() -> other.corruption);
   }
 
-  Report.Run report(
+  BenchResult.Run report(
       String startedAt,
       double seconds,
       double clientCpuSeconds,
@@ -131,18 +131,18 @@ final class Recorder {
       long missedArrivals) {
     var total = new Tally();
     total.nanos.add(missed);
-    var operations = new ArrayList<Report.Measured>();
+    var operations = new ArrayList<BenchResult.Measured>();
     tallies.forEach(
         (operation, tally) -> {
           total.add(tally);
           operations.add(measured(operation.name(), tally, seconds));
         });
-    var errors = new ArrayList<Report.ErrorCount>();
+    var errors = new ArrayList<BenchResult.ErrorCount>();
     new TreeMap<>(failures)
         .forEach(
             (code, failure) ->
-                errors.add(new Report.ErrorCount(code, failure.count, failure.message)));
-    return new Report.Run(
+                errors.add(new BenchResult.ErrorCount(code, failure.count, failure.message)));
+    return new BenchResult.Run(
         startedAt,
         seconds,
         measured("TOTAL", total, seconds),
@@ -153,11 +153,11 @@ final class Recorder {
         serverCpuSeconds);
   }
 
-  private static Report.Measured measured(String name, Tally tally, double seconds) {
+  private static BenchResult.Measured measured(String name, Tally tally, double seconds) {
     long count = 0;
     long bytes = 0;
     long items = 0;
-    var series = new ArrayList<Report.Second>();
+    var series = new ArrayList<BenchResult.Second>();
     int wholeSeconds = (int) Math.max(1, Math.floor(seconds + 0.02));
     for (int i = 0; i < tally.seconds.size(); i++) {
       var slot = tally.seconds.get(i);
@@ -167,7 +167,7 @@ final class Recorder {
       // Omits an incomplete last second, which would look slow.
       if (i < wholeSeconds) {
         series.add(
-            new Report.Second(
+            new BenchResult.Second(
                 slot.count,
                 slot.bytes,
                 slot.items,
@@ -176,9 +176,9 @@ final class Recorder {
       }
     }
     for (int i = series.size(); i < wholeSeconds; i++) {
-      series.add(new Report.Second(0, 0, 0, 0, 0));
+      series.add(new BenchResult.Second(0, 0, 0, 0, 0));
     }
-    return new Report.Measured(
+    return new BenchResult.Measured(
         name,
         count,
         bytes,
@@ -190,8 +190,8 @@ final class Recorder {
         series);
   }
 
-  private static Report.Latency latency(Histogram nanos) {
-    return new Report.Latency(
+  private static BenchResult.Latency latency(Histogram nanos) {
+    return new BenchResult.Latency(
         nanos.getMean() / 1e3,
         nanos.getValueAtPercentile(50) / 1e3,
         nanos.getValueAtPercentile(90) / 1e3,

@@ -39,7 +39,7 @@ public enum Workload {
 
   /** Creates the requests of one worker. */
   private interface Scripts {
-    Script of(Plan plan, int worker, SplittableRandom random);
+    Script of(WorkloadState plan, int worker, SplittableRandom random);
   }
 
   private final boolean prepared;
@@ -50,7 +50,7 @@ public enum Workload {
     this.scripts = scripts;
   }
 
-  Script script(Plan plan, int worker) {
+  Script script(WorkloadState plan, int worker) {
     return scripts.of(plan, worker, new SplittableRandom(plan.seed() * 31 + worker));
   }
 
@@ -78,7 +78,7 @@ public enum Workload {
   }
 
   /** Returns a script that creates the prepared objects, each once. */
-  static Script preparation(Plan plan, AtomicLong next) {
+  static Script preparation(WorkloadState plan, AtomicLong next) {
     return () -> {
       long number = next.getAndIncrement();
       return number < plan.keys()
@@ -87,7 +87,7 @@ public enum Workload {
     };
   }
 
-  private static Script list(Plan plan, int worker, SplittableRandom random) {
+  private static Script list(WorkloadState plan, int worker, SplittableRandom random) {
     double last = Math.max(0, 1 - 1.05 * plan.maxKeys() / (double) Math.max(1, plan.keys()));
     return Script.endless(
         () -> {
@@ -100,7 +100,7 @@ public enum Workload {
         });
   }
 
-  private static Optional<LoadStep> delete(Plan plan) {
+  private static Optional<LoadStep> delete(WorkloadState plan) {
     long from = plan.nextDeleted().getAndAdd(plan.deleteBatch());
     long to = Math.min(plan.keys(), from + plan.deleteBatch());
     if (from >= to) {
@@ -116,18 +116,18 @@ public enum Workload {
     return Optional.of(plan.steps().deleteBatch(batch));
   }
 
-  private static LoadStep range(Plan plan, SplittableRandom random) {
+  private static LoadStep range(WorkloadState plan, SplittableRandom random) {
     var object = plan.anyObject(random);
     long length = Math.min(plan.rangeBytes(), object.length());
     return plan.steps().getRange(object, random.nextLong(object.length() - length + 1), length);
   }
 
   private static final class WalkScript implements Script {
-    private final Plan plan;
+    private final WorkloadState plan;
     private String from = "";
     private long seen;
 
-    WalkScript(Plan plan) {
+    WalkScript(WorkloadState plan) {
       this.plan = plan;
     }
 
@@ -160,12 +160,12 @@ public enum Workload {
 
   /** Mixed operations. Each worker uses its own keys, so it always knows which objects exist. */
   private static final class MixedScript implements Script {
-    private final Plan plan;
+    private final WorkloadState plan;
     private final SplittableRandom random;
     private long[] live = new long[64];
     private int count;
 
-    MixedScript(Plan plan, int worker, SplittableRandom random) {
+    MixedScript(WorkloadState plan, int worker, SplittableRandom random) {
       this.plan = plan;
       this.random = random;
       for (long number = worker; number < plan.keys(); number += plan.workers()) {
@@ -204,13 +204,13 @@ public enum Workload {
   }
 
   private static final class MultipartScript implements Script {
-    private final Plan plan;
+    private final WorkloadState plan;
     private LoadObject object;
     private Optional<String> uploadId = Optional.empty();
     private final List<String> etags = new ArrayList<>();
     private boolean complete;
 
-    MultipartScript(Plan plan) {
+    MultipartScript(WorkloadState plan) {
       this.plan = plan;
       this.object = plan.newObject();
     }
@@ -260,12 +260,12 @@ public enum Workload {
 
     private record Version(LoadObject object, String id) {}
 
-    private final Plan plan;
+    private final WorkloadState plan;
     private final SplittableRandom random;
     private final long firstKey;
     private final List<Version> versions = new ArrayList<>();
 
-    VersionedScript(Plan plan, SplittableRandom random) {
+    VersionedScript(WorkloadState plan, SplittableRandom random) {
       this.plan = plan;
       this.random = random;
       this.firstKey = plan.nextNew().getAndAdd(KEYS_PER_WORKER);
@@ -311,10 +311,10 @@ public enum Workload {
    * and replaces it.
    */
   private static final class ConditionalScript implements Script {
-    private final Plan plan;
+    private final WorkloadState plan;
     private final ArrayDeque<LoadStep> steps = new ArrayDeque<>();
 
-    ConditionalScript(Plan plan) {
+    ConditionalScript(WorkloadState plan) {
       this.plan = plan;
     }
 

@@ -47,7 +47,7 @@ public final class BenchCompare implements Callable<Integer> {
       boolean isWorse =
           isOfCodecs(first)
               ? compare(CodecReport.read(first), CodecReport.read(second))
-              : compare(Report.read(first), Report.read(second));
+              : compare(BenchResult.read(first), BenchResult.read(second));
       return isWorse && failIfWorse ? WORSE : 0;
     } catch (NoSuchFileException missing) {
       System.err.println("ninebark bench: " + missing.getFile() + ": found no such file");
@@ -59,7 +59,7 @@ public final class BenchCompare implements Callable<Integer> {
   }
 
   private static boolean isOfCodecs(Path file) throws IOException {
-    return Report.read(file, JsonNode.class)
+    return BenchResult.read(file, JsonNode.class)
         .path("command")
         .asString("")
         .equals(CodecReport.COMMAND);
@@ -73,7 +73,7 @@ public final class BenchCompare implements Callable<Integer> {
     return comparison.isWorse();
   }
 
-  private static boolean compare(Report before, Report after) {
+  private static boolean compare(BenchResult before, BenchResult after) {
     if (!before.command().equals(after.command())) {
       System.out.println("note: " + before.command() + " compared with " + after.command());
     }
@@ -108,8 +108,8 @@ public final class BenchCompare implements Callable<Integer> {
 
   /** Prints all other differences between the reports, which may explain a changed result. */
   private static void warn(
-      Machine machineBefore,
-      Machine machineAfter,
+      BenchHost machineBefore,
+      BenchHost machineAfter,
       Map<String, String> before,
       Map<String, String> after) {
     if (!machineBefore.equals(machineAfter)) {

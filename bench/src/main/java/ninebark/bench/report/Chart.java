@@ -31,7 +31,7 @@ record Chart(String title, String conditions, Axis x, Axis y, List<Series> serie
   /**
    * @param text describes it to a reader who points at it
    */
-  record Point(double x, Estimate y, boolean isNoisy, String text) {}
+  record Point(double x, MeasuredValue y, boolean isNoisy, String text) {}
 
   Chart {
     series = series.stream().filter(it -> !it.points.isEmpty()).toList();

@@ -70,7 +70,7 @@ final class CodecCharts {
       var point =
           point(
               code.scheme().overhead(),
-              Estimate.exactly(figure.applyAsDouble(code.figures())),
+              MeasuredValue.exactly(figure.applyAsDouble(code.figures())),
               code);
       series.add(
           new Series(
@@ -144,7 +144,7 @@ final class CodecCharts {
   }
 
   private Optional<Chart> byLosses(
-      String name, String unit, Function<LossFigures, Optional<Estimate>> figure) {
+      String name, String unit, Function<LossFigures, Optional<MeasuredValue>> figure) {
     var series = new ArrayList<Series>();
     for (var code : report.codes()) {
       var points =
@@ -173,7 +173,10 @@ final class CodecCharts {
             Code::label,
             code ->
                 Optional.of(
-                    point(code.figures().k(), Estimate.exactly(code.figures().traffic()), code)));
+                    point(
+                        code.figures().k(),
+                        MeasuredValue.exactly(code.figures().traffic()),
+                        code)));
     lines("Repair traffic by k", "", "data shards k", "read per repaired byte", traffic)
         .ifPresent(charts::add);
     for (var setting : report.settings()) {
@@ -284,14 +287,14 @@ final class CodecCharts {
     return setting.size() + ", " + setting.conditions();
   }
 
-  private static Point point(double x, Estimate y, Code code) {
+  private static Point point(double x, MeasuredValue y, Code code) {
     return new Point(x, y, false, code.label() + ": " + CodecReport.significant(y.value()));
   }
 
   private static Point point(double x, Speed speed, String name) {
     return new Point(
         x,
-        new Estimate(speed.bytesPerSecond(), speed.least(), speed.most()).times(1e-9),
+        new MeasuredValue(speed.bytesPerSecond(), speed.least(), speed.most()).times(1e-9),
         speed.isNoisy(),
         "%s, %s: %s GB/s %s"
             .formatted(name, speed.setting().size(), speed.gigabytes(), speed.error()));

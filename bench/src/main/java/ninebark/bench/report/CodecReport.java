@@ -32,7 +32,7 @@ public record CodecReport(
     String commandLine,
     Map<String, String> versions,
     Map<String, String> parameters,
-    Machine machine,
+    BenchHost machine,
     List<String> vectorInstructions,
     Map<String, String> coders,
     Map<String, String> operations,
@@ -164,7 +164,7 @@ public record CodecReport(
               ? samples.getFirst().stream()
               : samples.stream()
                   .map(fork -> fork.stream().collect(Collectors.averagingDouble(it -> it)));
-      var mean = Estimate.ofMean(values.mapToDouble(Double::doubleValue).toArray());
+      var mean = MeasuredValue.ofMean(values.mapToDouble(Double::doubleValue).toArray());
       return new Speed(setting, mean.value(), mean.least(), mean.most(), samples, List.of());
     }
 
@@ -384,11 +384,11 @@ public record CodecReport(
   }
 
   public void write(Path file) throws IOException {
-    Report.write(this, file);
+    BenchResult.write(this, file);
   }
 
   static CodecReport read(Path file) throws IOException {
-    var report = Report.read(file, CodecReport.class);
+    var report = BenchResult.read(file, CodecReport.class);
     // Reports of format 1 lack some figures, but have the speeds that a comparison needs.
     if (report.format < 1
         || report.format > FORMAT

@@ -114,7 +114,7 @@ public final class CodecTable {
         "losses", "The traffic of a repair in shards" + speed.orElse(""), rows, NAME_COLUMNS);
   }
 
-  private static String share(Estimate share) {
+  private static String share(MeasuredValue share) {
     var percent = percent(share.value(), RoundingMode.FLOOR);
     return share.isExact()
         ? percent
@@ -130,7 +130,7 @@ public final class CodecTable {
     return BigDecimal.valueOf(share).movePointRight(2).setScale(2, rounding).toPlainString();
   }
 
-  private static String traffic(Estimate traffic, LossFigures loss) {
+  private static String traffic(MeasuredValue traffic, LossFigures loss) {
     var mean = twoDecimals(traffic.value());
     return loss.basis() == LossFigures.Basis.SAMPLE
         ? mean + " +-" + twoDecimals(traffic.most() - traffic.value())

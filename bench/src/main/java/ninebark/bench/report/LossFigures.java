@@ -17,9 +17,9 @@ public record LossFigures(
     String lost,
     Basis basis,
     int repaired,
-    Estimate decodable,
-    Estimate traffic,
-    Estimate crossAzTraffic)
+    MeasuredValue decodable,
+    MeasuredValue traffic,
+    MeasuredValue crossAzTraffic)
     implements Serializable {
 
   /** The patterns that were examined. */
@@ -39,15 +39,15 @@ public record LossFigures(
     return lost.startsWith("{");
   }
 
-  Optional<Estimate> knownShare() {
+  Optional<MeasuredValue> knownShare() {
     return basis == Basis.UNKNOWN ? Optional.empty() : Optional.of(decodable);
   }
 
-  Optional<Estimate> knownTraffic() {
+  Optional<MeasuredValue> knownTraffic() {
     return repaired == 0 ? Optional.empty() : Optional.of(traffic);
   }
 
-  Optional<Estimate> knownCrossAzTraffic() {
+  Optional<MeasuredValue> knownCrossAzTraffic() {
     return knownTraffic().map(_ -> crossAzTraffic);
   }
 }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.function.ToDoubleFunction;
-import ninebark.bench.report.Report.Measured;
-import ninebark.bench.report.Report.Second;
+import ninebark.bench.report.BenchResult.Measured;
+import ninebark.bench.report.BenchResult.Second;
 
 /**
  * Tests whether two results differ by more than their random variation.
@@ -91,7 +91,7 @@ public final class ResultComparison {
   }
 
   /** Compares everything that both reports contain, the total first. */
-  public static List<Finding> of(Report first, Report second) {
+  public static List<Finding> of(BenchResult first, BenchResult second) {
     var findings = new ArrayList<Finding>();
     compare(totals(first), totals(second), findings);
     var names = new ArrayList<String>();
@@ -105,11 +105,11 @@ public final class ResultComparison {
     return findings;
   }
 
-  private static List<Measured> totals(Report report) {
-    return report.runs().stream().map(Report.Run::total).toList();
+  private static List<Measured> totals(BenchResult report) {
+    return report.runs().stream().map(BenchResult.Run::total).toList();
   }
 
-  private static List<Measured> named(Report report, String operation) {
+  private static List<Measured> named(BenchResult report, String operation) {
     return report.runs().stream()
         .flatMap(run -> run.operations().stream())
         .filter(measured -> measured.operation().equals(operation))

@@ -9,7 +9,7 @@ import ninebark.storagenode.units.TimeSpan;
 public final class Summary {
   private Summary() {}
 
-  public static void print(Report report, PrintStream out) {
+  public static void print(BenchResult report, PrintStream out) {
     ceilings(report.ceilings(), out);
     int number = 0;
     for (var run : report.runs()) {
@@ -22,7 +22,7 @@ public final class Summary {
     }
   }
 
-  public static void ceilings(List<Report.Ceiling> ceilings, PrintStream out) {
+  public static void ceilings(List<BenchResult.Ceiling> ceilings, PrintStream out) {
     if (ceilings.isEmpty()) {
       return;
     }
@@ -46,7 +46,7 @@ public final class Summary {
         unit);
   }
 
-  private static void run(Report.Run run, PrintStream out) {
+  private static void run(BenchResult.Run run, PrintStream out) {
     out.printf(
         "  %-16s %11s %13s %11s %10s %10s %10s %10s %10s%n",
         "operation", "op/s", "bytes/s", "keys/s", "p50", "p90", "p99", "p99.9", "max");
@@ -56,7 +56,8 @@ public final class Summary {
     if (run.operations().size() != 1) {
       line(run.total(), out);
     }
-    var rates = run.total().series().stream().mapToDouble(Report.Second::count).sorted().toArray();
+    var rates =
+        run.total().series().stream().mapToDouble(BenchResult.Second::count).sorted().toArray();
     if (rates.length >= 5) {
       out.printf(
           Locale.ROOT,
@@ -84,7 +85,7 @@ public final class Summary {
     }
   }
 
-  private static void cost(String whose, Report.Run run, double cpuSeconds, PrintStream out) {
+  private static void cost(String whose, BenchResult.Run run, double cpuSeconds, PrintStream out) {
     if (run.total().count() > 0) {
       out.printf(
           Locale.ROOT,
@@ -95,7 +96,7 @@ public final class Summary {
     }
   }
 
-  private static void line(Report.Measured measured, PrintStream out) {
+  private static void line(BenchResult.Measured measured, PrintStream out) {
     var latency = measured.latency();
     out.printf(
         Locale.ROOT,

@@ -20,7 +20,7 @@ final class Checks {
 
   private Checks() {}
 
-  static Findings passed(Supplier<Coder> coder, Shape shape, ErasurePatterns.Limits limits) {
+  static CoderProperties passed(Supplier<Coder> coder, Shape shape, ErasurePatterns.Limits limits) {
     return run(coder, shape, new CoderCheck.Options(limits, 1, 3, List.of(), List.of()), _ -> {});
   }
 
@@ -57,7 +57,7 @@ final class Checks {
     return step.get() + ": " + failure.getMessage();
   }
 
-  private static Findings run(
+  private static CoderProperties run(
       Supplier<Coder> coder, Shape shape, CoderCheck.Options options, Consumer<String> steps) {
     return CoderCheck.run(
         stride -> Driver.of(coder.get(), shape, stride), shape, options, steps, (_, _) -> {});

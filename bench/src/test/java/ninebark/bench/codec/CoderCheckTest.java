@@ -40,7 +40,7 @@ class CoderCheckTest {
     }
   }
 
-  private static Findings check(Coder coder, Shape shape) {
+  private static CoderProperties check(Coder coder, Shape shape) {
     return Checks.passed(() -> coder, shape, ErasurePatterns.Limits.DEFAULT);
   }
 
@@ -88,13 +88,17 @@ class CoderCheckTest {
         .isEqualTo(Redundancy.parse(scheme).repairReads());
     assertThat(figures.evidence().ranksAreProven()).isTrue();
     assertThat(figures.evidence().avoidableLoss()).isEmpty();
-    assertThat(passed.operations()).contains(Operation.VERIFY, Operation.RANGE);
+    assertThat(passed.operations()).contains(TimedOperation.VERIFY, TimedOperation.RANGE);
   }
 
   @Test
   void a_coder_without_optional_functions_passes_without_their_operations() {
     assertThat(check(new Correct(), SHAPE).operations())
-        .containsExactly(Operation.ENCODE, Operation.REPAIR, Operation.DECODE, Operation.RANGE);
+        .containsExactly(
+            TimedOperation.ENCODE,
+            TimedOperation.REPAIR,
+            TimedOperation.DECODE,
+            TimedOperation.RANGE);
   }
 
   @Test
@@ -264,7 +268,7 @@ class CoderCheckTest {
         };
     var passed = check(halves, shape);
     assertThat(DurabilityFigures.of(shape, passed).traffic()).isEqualTo(1.25);
-    assertThat(passed.operations()).doesNotContain(Operation.RANGE);
+    assertThat(passed.operations()).doesNotContain(TimedOperation.RANGE);
   }
 
   private static ErasurePatterns patterns(String scheme, int limit, long seed) {

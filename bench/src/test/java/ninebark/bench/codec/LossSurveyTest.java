@@ -16,8 +16,8 @@ import ninebark.bench.coder.Granularity;
 import ninebark.bench.coder.Positions;
 import ninebark.bench.coder.Shape;
 import ninebark.bench.coder.TableCoders;
-import ninebark.bench.report.Estimate;
 import ninebark.bench.report.LossFigures.Basis;
+import ninebark.bench.report.MeasuredValue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -104,7 +104,8 @@ class LossSurveyTest {
                 progress.add(new CheckFork.Position(stage, (int) (100 * share)).share()));
     assertThat(findings.losses())
         .map(it -> it.figures().decodable())
-        .containsExactly(Estimate.exactly(180 / 210.0), Estimate.exactly(0), Estimate.exactly(0));
+        .containsExactly(
+            MeasuredValue.exactly(180 / 210.0), MeasuredValue.exactly(0), MeasuredValue.exactly(0));
     assertThat(findings.losses().getFirst().figures().traffic().value()).isEqualTo(6);
     // The local parity of the group, and both global parities.
     assertThat(findings.updatedParities()).isEqualTo(3);

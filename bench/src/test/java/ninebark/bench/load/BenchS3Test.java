@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import ninebark.bench.client.FakeS3;
 import ninebark.bench.client.FakeS3.Reply;
-import ninebark.bench.report.Report;
+import ninebark.bench.report.BenchResult;
 import ninebark.bench.units.ObjectSizes;
 import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.AfterEach;
@@ -68,8 +68,8 @@ class BenchS3Test {
     }
   }
 
-  private Report.Run run() throws IOException {
-    return Report.read(folder.resolve("out.json")).runs().getFirst();
+  private BenchResult.Run run() throws IOException {
+    return BenchResult.read(folder.resolve("out.json")).runs().getFirst();
   }
 
   @ParameterizedTest
@@ -222,7 +222,8 @@ class BenchS3Test {
 
     assertThat(bench("put", "--count", "10", "--concurrency", "1")).isEqualTo(1);
     assertThat(run().errors())
-        .containsExactly(new Report.ErrorCount("SlowDown", 5, "Please reduce your request rate."));
+        .containsExactly(
+            new BenchResult.ErrorCount("SlowDown", 5, "Please reduce your request rate."));
     assertThat(run().total().count()).isEqualTo(5);
   }
 
@@ -388,7 +389,7 @@ class BenchS3Test {
 
     var total = run().total();
     assertThat(total.series()).hasSize(2);
-    assertThat(total.series().stream().mapToLong(Report.Second::count).sum())
+    assertThat(total.series().stream().mapToLong(BenchResult.Second::count).sum())
         .isEqualTo(total.count());
     assertThat(run().seconds()).isEqualTo(2.0);
   }

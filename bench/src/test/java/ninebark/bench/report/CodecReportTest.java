@@ -58,7 +58,7 @@ class CodecReportTest {
         "ninebark bench codec --seed 7",
         versions,
         Map.of("forks", "1"),
-        new Machine(cpu, 2, 1, "os", "java"),
+        new BenchHost(cpu, 2, 1, "os", "java"),
         List.of("avx2"),
         coders,
         Map.of("encode", "computes; counts data bytes"),
@@ -150,11 +150,11 @@ class CodecReportTest {
 
   @Test
   void the_pareto_front_has_the_codes_that_no_other_beats_on_both_axes() {
-    var cheap = new Chart.Point(1.2, Estimate.exactly(10), false, "cheap");
-    var equal = new Chart.Point(1.2, Estimate.exactly(10), false, "equal");
-    var worse = new Chart.Point(1.2, Estimate.exactly(12), false, "worse");
-    var between = new Chart.Point(1.5, Estimate.exactly(10), false, "between");
-    var copies = new Chart.Point(3, Estimate.exactly(1), false, "copies");
+    var cheap = new Chart.Point(1.2, MeasuredValue.exactly(10), false, "cheap");
+    var equal = new Chart.Point(1.2, MeasuredValue.exactly(10), false, "equal");
+    var worse = new Chart.Point(1.2, MeasuredValue.exactly(12), false, "worse");
+    var between = new Chart.Point(1.5, MeasuredValue.exactly(10), false, "between");
+    var copies = new Chart.Point(3, MeasuredValue.exactly(1), false, "copies");
     var all = List.of(copies, between, worse, cheap, equal);
     assertThat(CodecCharts.front(all, CodecCharts.Better.LESS))
         .containsExactly(cheap, equal, copies);
@@ -256,9 +256,9 @@ class CodecReportTest {
 
   @Test
   void the_interval_of_a_share_is_that_of_wilson_and_never_rules_out_rare_failures() {
-    assertThat(Estimate.ofShare(50, 100).least()).isCloseTo(0.4038, within(1e-4));
-    assertThat(Estimate.ofShare(100, 100).least()).isCloseTo(0.9630, within(1e-4));
-    assertThat(Estimate.ofShare(100, 100).most()).isEqualTo(1);
+    assertThat(MeasuredValue.ofShare(50, 100).least()).isCloseTo(0.4038, within(1e-4));
+    assertThat(MeasuredValue.ofShare(100, 100).least()).isCloseTo(0.9630, within(1e-4));
+    assertThat(MeasuredValue.ofShare(100, 100).most()).isEqualTo(1);
   }
 
   /** Returns a run of RS(k,2) with these losses. */
@@ -290,17 +290,18 @@ class CodecReportTest {
             timed(CODER, 1, 1).speeds()));
   }
 
-  private static LossFigures loss(String lost, Estimate share) {
+  private static LossFigures loss(String lost, MeasuredValue share) {
     var basis = share.isExact() ? LossFigures.Basis.ALL : LossFigures.Basis.SAMPLE;
-    return new LossFigures(lost, basis, 9, share, new Estimate(6, 5.5, 6.5), Estimate.exactly(4));
+    return new LossFigures(
+        lost, basis, 9, share, new MeasuredValue(6, 5.5, 6.5), MeasuredValue.exactly(4));
   }
 
   @Test
   void merged_runs_are_drawn_over_losses_and_over_k() throws IOException {
     var merged =
         CodecMerge.of(
-            CodecMerge.of(withLosses(6, loss("1", Estimate.exactly(1))), withLosses(12)),
-            withLosses(6, loss("2", new Estimate(0.999999, 0.98, 1))));
+            CodecMerge.of(withLosses(6, loss("1", MeasuredValue.exactly(1))), withLosses(12)),
+            withLosses(6, loss("2", new MeasuredValue(0.999999, 0.98, 1))));
     assertThat(CodecTable.text(merged))
         .containsPattern("1 +100.00 +6.00 +4.00")
         .containsPattern("2 +99.99 \\(98.00 to 100.00\\) +6.00 \\+-0.50");

@@ -16,7 +16,7 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
-import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.ShardVerification;
 import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,7 +67,7 @@ public record ListChanges(
     if (own.stream()
         .flatMap(disk -> map.groupsUsing(disk).stream())
         .filter(group -> !empty.contains(group.id()))
-        .anyMatch(group -> Verification.remainingRedundancy(group, isAbsent) < 0)) {
+        .anyMatch(group -> ShardVerification.remainingRedundancy(group, isAbsent) < 0)) {
       return Optional.of(
           ("some objects may be readable only with %s. Bring it or the other offline machines back;"
                   + " if it is lost for good, run 'ninebark disk fail --force' for its disks, and"

@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * The index and the disks of a cluster, as a member with a gateway or an index replica uses them.
  * It also runs the member's own replica and storage node, as far as the member has these roles.
  */
-final class MemberBackend implements Backend {
+final class MemberBackend implements StoreBackend {
   private static final Logger LOG = LoggerFactory.getLogger(MemberBackend.class);
 
   /** The time for the running requests of other machines at a stop. They retry longer tasks. */

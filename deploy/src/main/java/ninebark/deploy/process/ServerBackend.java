@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The index of a single server with its mirrors, and its disks. */
-final class ServerBackend implements Backend {
+final class ServerBackend implements StoreBackend {
   private static final Logger LOG = LoggerFactory.getLogger(ServerBackend.class);
 
   private final Store.Inputs inputs;

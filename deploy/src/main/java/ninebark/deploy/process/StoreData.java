@@ -64,13 +64,13 @@ final class StoreData {
       new AccountId("0788a0563363868e1522f8338cbb3826fa1395f441b5b5b75448f5093cef7275");
 
   private final NinebarkConfig config;
-  private final Backend.Shards shards;
+  private final StoreBackend.Shards shards;
   private volatile Optional<SecretFiles> secrets = Optional.empty();
 
   final DataFolder folder;
   final MemberServer memberServer;
   final Admission.StoreKeys keys;
-  final Backend backend;
+  final StoreBackend backend;
   final RootCredentials credentials;
   final ClientKey localKey;
   final RootKey rootKey;

@@ -87,7 +87,7 @@ import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.DiskFiles;
 import ninebark.storagenode.fixture.Changed;
 import ninebark.storagenode.placement.Relocation;
-import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.ShardVerification;
 import ninebark.storagenode.planner.StorageClassConfig;
 import ninebark.storagenode.stripe.CacheConfig;
 import ninebark.storagenode.stripe.StripeClock;
@@ -508,7 +508,7 @@ public final class SimulatedGateway {
                   group.moving().isPresent()
                       ? 1
                       : group.disks().stream().filter(isAbsent).distinct().count();
-              return Verification.remainingRedundancy(group, isAbsent)
+              return ShardVerification.remainingRedundancy(group, isAbsent)
                   < group.scheme().m() - offline;
             })
         .findFirst()

@@ -85,6 +85,14 @@ class ModuleDependenciesTest {
     slices().matching("ninebark.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 
+  /** A name in a log line, a page or a search must lead to one class. */
+  @Test
+  void no_two_classes_have_the_same_name() {
+    assertThat(CLASSES.stream().filter(JavaClass::isTopLevelClass).map(JavaClass::getSimpleName))
+        .filteredOn(name -> !name.equals("package-info"))
+        .doesNotHaveDuplicates();
+  }
+
   /** The packages of each layer inside a module, lowest first; "" is the module's own package. */
   private static final Map<String, List<String>> INNER_LAYERS =
       Map.of(

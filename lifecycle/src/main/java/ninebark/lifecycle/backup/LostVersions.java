@@ -18,7 +18,7 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.UnreadableException;
-import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.ShardVerification;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -55,7 +55,7 @@ record LostVersions(RestoreTarget target, Set<GroupId> groups, Set<GroupId> brok
 
   private static boolean isBroken(ClusterMap map, PlacementGroup group) {
     return !map.failed().isEmpty()
-        && Verification.remainingRedundancy(group, map.failed()::contains) < 0;
+        && ShardVerification.remainingRedundancy(group, map.failed()::contains) < 0;
   }
 
   /** A stripe that was written while disks were offline may have only one spare shard. */

@@ -25,8 +25,9 @@ import ninebark.storagenode.units.Amounts;
  * Rehearses the restore of this store's backup, one rehearsal at a time.
  *
  * <p>A rehearsal runs the code of a real restore, into a temporary index and temporary disks, and
- * then {@linkplain StoreComparison compares} them with this store. The temporary store has neither
- * listeners nor background work, so nothing acts on its data, and the provider is only read.
+ * then {@linkplain RehearsalComparison compares} them with this store. The temporary store has
+ * neither listeners nor background work, so nothing acts on its data, and the provider is only
+ * read.
  *
  * <p>Threads: safe.
  */
@@ -184,7 +185,7 @@ public record Rehearsals(RestoreTarget live, Provider.Connector providers, Place
               .formatted(written));
     }
     compareIdentities(restore.source().archive().settings(manifest), target, transcript);
-    var comparison = new StoreComparison(live, target, sample, transcript);
+    var comparison = new RehearsalComparison(live, target, sample, transcript);
     for (var here : buckets()) {
       var progress = Optional.ofNullable(manifest.progress().get(here.id().value()));
       var there = target.index().findBucket(here.name().value());

@@ -42,7 +42,7 @@ import ninebark.storagenode.background.ParallelKeys;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.Relocation;
-import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.ShardVerification;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -272,14 +272,14 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
 
   private static Relocation.Result verified(
       ClusterMap current, PlacementGroup group, ShardSet positions, Set<Gap> expired) {
-    return Verification.markVerified(
+    return ShardVerification.markVerified(
             current, group, positions, gap -> expired.contains(new Gap(group.id(), gap)))
         .<Relocation.Result>map(Relocation.Result.Planned::new)
         .orElseGet(() -> new Relocation.Result.Refused("the group has changed meanwhile"));
   }
 
   private int redundancy(ClusterMap now, PlacementGroup group) {
-    return Verification.remainingRedundancy(group, disk -> !responds(now, disk));
+    return ShardVerification.remainingRedundancy(group, disk -> !responds(now, disk));
   }
 
   private boolean mayBegin(ClusterMap now, PlacementGroup group, Set<Gap> expired) {

@@ -27,7 +27,7 @@ import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.placement.Relocation.Result;
-import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.ShardVerification;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -145,10 +145,10 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
 
   /** Records in the map which disks were replaced, so that nothing is expected on them. */
   public void noteDisks() throws IOException {
-    if (Verification.updateDisks(map.get(), this::reachable).isPresent()) {
+    if (ShardVerification.updateDisks(map.get(), this::reachable).isPresent()) {
       change(
           "disks were replaced or have moved",
-          current -> plan(Verification.updateDisks(current, this::reachable)));
+          current -> plan(ShardVerification.updateDisks(current, this::reachable)));
     }
   }
 

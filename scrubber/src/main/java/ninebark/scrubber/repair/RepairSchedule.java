@@ -21,7 +21,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
-import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.ShardVerification;
 
 /**
  * Decides which repair begins when. It uses no thread, clock or disk.
@@ -287,7 +287,7 @@ final class RepairSchedule {
     for (int shard = 0; shard < group.get().disks().size(); shard++) {
       lost = isReadable(group.get().disks().get(shard)) ? lost : lost.with(shard);
     }
-    return Math.max(0, Verification.remainingRedundancy(group.get(), lost));
+    return Math.max(0, ShardVerification.remainingRedundancy(group.get(), lost));
   }
 
   void ended(PlannedRepair plan, RepairOutcome outcome, Cluster cluster, Moment now) {

@@ -49,7 +49,7 @@ import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.HandoffDisks;
-import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.ShardVerification;
 import ninebark.storagenode.placement.WriteSafety;
 import ninebark.storagenode.task.TaskRunner;
 import org.junit.jupiter.api.Tag;
@@ -203,7 +203,7 @@ class OperatorModelTest {
         least =
             Math.min(
                 least,
-                Verification.remainingRedundancy(
+                ShardVerification.remainingRedundancy(
                     group.withMissing(missing),
                     id -> store.disk(id).filter(now::isIntact).isEmpty()));
       }

@@ -56,7 +56,7 @@ public final class FailedDisks {
     if (!failed.removeAll(disks)) {
       return new Result.Refused("none of these disks is marked failed");
     }
-    var groups = Verification.unverified(map.groups(), disks);
+    var groups = ShardVerification.unverified(map.groups(), disks);
     return Relocation.checked(map, map.next(map.disks(), groups, map.draining(), true, failed));
   }
 

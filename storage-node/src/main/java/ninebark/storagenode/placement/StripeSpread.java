@@ -33,7 +33,7 @@ public record StripeSpread(List<Holder> holders, int spareShards) {
   public static List<StripeSpread> weakest(
       PlacementGroup group, FailureDomains domains, Predicate<DiskId> isAbsent) {
     var found = new ArrayList<StripeSpread>();
-    for (var missing : Verification.possiblyMissing(group, isAbsent)) {
+    for (var missing : ShardVerification.possiblyMissing(group, isAbsent)) {
       var drives = new ArrayList<PhysicalDrive>();
       for (int shard = 0; shard < group.disks().size(); shard++) {
         int first = drives.size();

@@ -158,7 +158,7 @@ class LostAzTest {
 
   private List<Integer> redundancies() {
     return map.groups().stream()
-        .map(group -> Verification.remainingRedundancy(group, map.failed()::contains))
+        .map(group -> ShardVerification.remainingRedundancy(group, map.failed()::contains))
         .toList();
   }
 

@@ -84,7 +84,8 @@ public record DiagnoseEndpoints(
       return Response.error(409, "another support bundle is being made");
     }
     try {
-      var profile = seconds == 0 ? new byte[0] : Profile.record(Duration.ofSeconds(seconds));
+      var profile =
+          seconds == 0 ? new byte[0] : FlightRecording.record(Duration.ofSeconds(seconds));
       return Response.json(new Bundle(texts(), Base64.getEncoder().encodeToString(profile)));
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();

@@ -35,7 +35,7 @@ import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.Relocation;
-import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.ShardVerification;
 import tools.jackson.core.JacksonException;
 
 /**
@@ -232,7 +232,7 @@ public record DiskEndpoints(
     long fatal =
         map.get().groups().stream()
             .filter(group -> ids.stream().anyMatch(group::uses))
-            .filter(group -> Verification.remainingRedundancy(group, this::isAbsent) < 0)
+            .filter(group -> ShardVerification.remainingRedundancy(group, this::isAbsent) < 0)
             .count();
     return fatal > 0 && !force
         ? Response.error(
@@ -444,7 +444,8 @@ public record DiskEndpoints(
 
   private static int remainingRedundancyWithout(
       DiskId id, PlacementGroup group, Predicate<DiskId> isAbsent) {
-    return Verification.remainingRedundancy(group, one -> one.equals(id) || isAbsent.test(one));
+    return ShardVerification.remainingRedundancy(
+        group, one -> one.equals(id) || isAbsent.test(one));
   }
 
   private static String shortId(DiskId id) {

@@ -34,8 +34,8 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.placement.ShardVerification;
 import ninebark.storagenode.placement.StripeSpread;
-import ninebark.storagenode.placement.Verification;
 import ninebark.storagenode.planner.DurabilityConfig;
 import ninebark.storagenode.planner.MissingTime;
 import ninebark.storagenode.planner.RebuildRate;
@@ -397,7 +397,7 @@ final class LiveClaims {
             .toList();
     int redundancy =
         groups.stream()
-            .mapToInt(group -> Verification.remainingRedundancy(group, snapshot.isAbsent))
+            .mapToInt(group -> ShardVerification.remainingRedundancy(group, snapshot.isAbsent))
             .min()
             .orElse(scheme.m());
     // The weakest stripe counts as if it stayed in its current state for a year.

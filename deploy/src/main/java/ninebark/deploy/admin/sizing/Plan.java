@@ -414,7 +414,7 @@ public final class Plan {
         freedPacks * shardsOfPack * space.inContainers().copiesPerByte()
             + Math.min(
                 packsPerDay() * shardsOfPack,
-                uploaded * Garbage.ofContainers(space.fill(), store).copiesPerByte());
+                uploaded * GarbageModel.ofContainers(space.fill(), store).copiesPerByte());
     var load = costs.containerCompaction(copied);
     return new Pass("compaction of containers", Duration.ofDays(1), load, 0, driveSeconds(load, 1));
   }

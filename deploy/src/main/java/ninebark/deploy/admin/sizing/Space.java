@@ -8,15 +8,16 @@ import ninebark.erasure.Scheme;
  * @param fill the used part of the drives
  * @param dataBytes the length of the live objects
  */
-public record Space(double fill, double dataBytes, Garbage inPacks, Garbage inContainers) {
+public record Space(
+    double fill, double dataBytes, GarbageModel inPacks, GarbageModel inContainers) {
   /** The rest is needed to repair onto the other drives, and keeps compaction cheap. */
   public static final double ADVISED_FILL = 0.8;
 
   /** Returns the space with drives that are filled so far. */
   static Space atFill(double fill, Installation store, Scheme scheme, double objectsPerPack) {
     boolean hasHoles = store.deletedBytesPerDay() > 0;
-    var packs = hasHoles ? Garbage.ofPacks(fill, objectsPerPack) : Garbage.NONE;
-    var containers = hasHoles ? Garbage.ofContainers(fill, store) : Garbage.NONE;
+    var packs = hasHoles ? GarbageModel.ofPacks(fill, objectsPerPack) : GarbageModel.NONE;
+    var containers = hasHoles ? GarbageModel.ofContainers(fill, store) : GarbageModel.NONE;
     double live = (1 - packs.share()) * (1 - containers.share());
     return new Space(
         fill, fill * store.rawBytes() * live * scheme.k() / scheme.n(), packs, containers);

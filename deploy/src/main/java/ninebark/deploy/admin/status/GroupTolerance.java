@@ -15,8 +15,8 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.placement.HandoffDisks;
+import ninebark.storagenode.placement.ShardVerification;
 import ninebark.storagenode.placement.StripeSpread;
-import ninebark.storagenode.placement.Verification;
 
 /**
  * The failures that the placement groups of one kind tolerate in their current state. Offline
@@ -129,7 +129,7 @@ record GroupTolerance(
 
   private static int remaining(
       PlacementGroup group, StatusSnapshot snapshot, Optional<String> failedAz) {
-    return Verification.remainingRedundancy(
+    return ShardVerification.remainingRedundancy(
         withQueuedRepairs(group, snapshot),
         disk -> !snapshot.disk(disk).isIntact() || isIn(failedAz, disk, snapshot));
   }

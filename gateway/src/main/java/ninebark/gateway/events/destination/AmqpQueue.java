@@ -95,7 +95,7 @@ final class AmqpQueue implements DestinationClient {
   }
 
   @Override
-  public void sendAll(List<Message> messages) throws Exception {
+  public void sendAll(List<EventMessage> messages) throws Exception {
     var replies = new ArrayList<CompletableFuture<String>>();
     for (var each : messages) {
       replies.add(publish(each.id(), each.body()));

@@ -93,7 +93,7 @@ final class AwsService implements DestinationClient {
 
   @Override
   public String send(String id, String key, byte[] body) throws IOException, InterruptedException {
-    var response = post(api.action(), fields("", new Message(id, key, body)));
+    var response = post(api.action(), fields("", new EventMessage(id, key, body)));
     if (response.status() != 200) {
       throw new IOException(describe(response));
     }
@@ -106,7 +106,7 @@ final class AwsService implements DestinationClient {
    *     They are then sent one by one
    */
   @Override
-  public void sendAll(List<Message> messages) throws IOException, InterruptedException {
+  public void sendAll(List<EventMessage> messages) throws IOException, InterruptedException {
     var fields = new LinkedHashMap<String, String>();
     for (int number = 1; number <= messages.size(); number++) {
       var prefix = api.entry() + number + ".";
@@ -121,7 +121,7 @@ final class AwsService implements DestinationClient {
     }
   }
 
-  private Map<String, String> fields(String prefix, Message message) {
+  private Map<String, String> fields(String prefix, EventMessage message) {
     var fields = new LinkedHashMap<String, String>();
     fields.put(prefix + api.body(), new String(message.body(), StandardCharsets.UTF_8));
     if (keepsOrder) {

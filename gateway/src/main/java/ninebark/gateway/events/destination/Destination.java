@@ -95,7 +95,7 @@ public final class Destination implements AutoCloseable {
    *
    * @throws IOException if the destination may not have all of them
    */
-  public void sendAll(List<Message> messages) throws IOException, InterruptedException {
+  public void sendAll(List<EventMessage> messages) throws IOException, InterruptedException {
     var _ =
         use(
             client -> {
@@ -111,7 +111,7 @@ public final class Destination implements AutoCloseable {
    *     if any. It must not block
    * @throws IOException if the destination may not have the last one
    */
-  public void sendEach(Message first, Supplier<Optional<Message>> next)
+  public void sendEach(EventMessage first, Supplier<Optional<EventMessage>> next)
       throws IOException, InterruptedException {
     var _ =
         use(

@@ -22,7 +22,7 @@ interface DestinationClient extends AutoCloseable {
    *
    * @throws Exception if the destination may not have all of them
    */
-  default void sendAll(List<Message> messages) throws Exception {
+  default void sendAll(List<EventMessage> messages) throws Exception {
     for (var message : messages) {
       var _ = send(message.id(), message.key(), message.body());
     }
@@ -35,7 +35,8 @@ interface DestinationClient extends AutoCloseable {
    *     if any. It does not block, so an event loop may call it
    * @throws Exception if the destination may not have the last one
    */
-  default void sendEach(Message first, Supplier<Optional<Message>> next) throws Exception {
+  default void sendEach(EventMessage first, Supplier<Optional<EventMessage>> next)
+      throws Exception {
     for (var message = Optional.of(first); message.isPresent(); message = next.get()) {
       var _ = send(message.get().id(), message.get().key(), message.get().body());
     }

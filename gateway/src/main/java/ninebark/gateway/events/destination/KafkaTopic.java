@@ -40,7 +40,7 @@ final class KafkaTopic implements DestinationClient {
   }
 
   @Override
-  public void sendAll(List<Message> messages) throws Exception {
+  public void sendAll(List<EventMessage> messages) throws Exception {
     var sent =
         messages.stream()
             .map(each -> producer.send(new ProducerRecord<>(topic, each.key(), each.body())))

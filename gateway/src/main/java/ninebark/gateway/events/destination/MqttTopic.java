@@ -67,7 +67,7 @@ final class MqttTopic implements DestinationClient {
   }
 
   @Override
-  public void sendAll(List<Message> messages) throws MqttException {
+  public void sendAll(List<EventMessage> messages) throws MqttException {
     var sent = new ArrayList<IMqttDeliveryToken>();
     for (var each : messages) {
       sent.add(client.publish(topic, each.body(), AT_LEAST_ONCE, false));

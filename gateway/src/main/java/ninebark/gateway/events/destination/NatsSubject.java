@@ -61,7 +61,7 @@ final class NatsSubject implements DestinationClient {
   }
 
   @Override
-  public void sendAll(List<Message> messages) throws Exception {
+  public void sendAll(List<EventMessage> messages) throws Exception {
     var sent =
         messages.stream()
             .map(

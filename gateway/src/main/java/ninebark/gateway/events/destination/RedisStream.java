@@ -73,7 +73,7 @@ final class RedisStream implements DestinationClient {
   }
 
   @Override
-  public void sendAll(List<Message> messages) {
+  public void sendAll(List<EventMessage> messages) {
     try (var pipeline = client.pipelined()) {
       var entries = new ArrayList<Response<Object>>(messages.size());
       for (var each : messages) {
@@ -88,7 +88,7 @@ final class RedisStream implements DestinationClient {
 
   @Override
   public String send(String id, String key, byte[] body) {
-    sendAll(List.of(new Message(id, key, body)));
+    sendAll(List.of(new EventMessage(id, key, body)));
     return "added to the stream";
   }
 

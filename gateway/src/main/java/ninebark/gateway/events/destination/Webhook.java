@@ -56,7 +56,7 @@ final class Webhook implements DestinationClient {
 
   @Override
   public String send(String id, String key, byte[] body) throws IOException, InterruptedException {
-    var response = server.post(request(new Message(id, key, body)));
+    var response = server.post(request(new EventMessage(id, key, body)));
     check(response);
     return "status " + response.status();
   }
@@ -68,7 +68,7 @@ final class Webhook implements DestinationClient {
   }
 
   @Override
-  public void sendEach(Message first, Supplier<Optional<Message>> next)
+  public void sendEach(EventMessage first, Supplier<Optional<EventMessage>> next)
       throws IOException, InterruptedException {
     check(
         server.postEach(
@@ -76,7 +76,7 @@ final class Webhook implements DestinationClient {
             response -> isAccepted(response) ? next.get().map(this::request) : Optional.empty()));
   }
 
-  private WebConnections.Request request(Message message) {
+  private WebConnections.Request request(EventMessage message) {
     var seconds = Long.toString(Instant.now().getEpochSecond());
     var headers =
         Headers.builder()
@@ -90,7 +90,7 @@ final class Webhook implements DestinationClient {
     return new WebConnections.Request(headers.build(), message.body());
   }
 
-  private static String signature(Mac mac, Message message, String seconds) {
+  private static String signature(Mac mac, EventMessage message, String seconds) {
     synchronized (mac) {
       mac.update((message.id() + "." + seconds + ".").getBytes(StandardCharsets.UTF_8));
       return Base64.getEncoder().encodeToString(mac.doFinal(message.body()));

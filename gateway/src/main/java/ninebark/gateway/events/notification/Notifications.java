@@ -7,7 +7,7 @@ import java.util.Optional;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.events.destination.Destination;
 import ninebark.gateway.events.destination.Destinations;
-import ninebark.gateway.events.destination.Message;
+import ninebark.gateway.events.destination.EventMessage;
 import ninebark.gateway.events.feed.Consumer;
 import ninebark.gateway.events.feed.Consumers;
 import ninebark.gateway.events.feed.ResyncSteps;
@@ -118,7 +118,7 @@ public record Notifications(Index index, Destinations destinations, InstantSourc
     }
 
     /** Returns the message about the first change that a rule selects, from this change on. */
-    private Optional<Message> firstMessage(Optional<Change> from, Series series) {
+    private Optional<EventMessage> firstMessage(Optional<Change> from, Series series) {
       for (var change = from; change.isPresent(); change = series.next(false)) {
         var message = message(change.get());
         if (message.isPresent()) {
@@ -135,11 +135,11 @@ public record Notifications(Index index, Destinations destinations, InstantSourc
     }
 
     /** Returns the message about a change, if a rule selects it. */
-    private Optional<Message> message(Change change) {
+    private Optional<EventMessage> message(Change change) {
       return ruleFor(change)
           .map(
               rule ->
-                  new Message(
+                  new EventMessage(
                       // The same for each attempt. The time distinguishes changes after a recovery,
                       // and the key those of several partitions.
                       String.join(

@@ -67,7 +67,7 @@ public record BodyWriter(Backend backend) {
     var length = payload.decodedLength();
     if (payload.isDelimited()) {
       // Reads ahead, so that a small body of unknown length is stored in the index, too.
-      var head = new ReadAhead(source, Limits.INLINE_BYTES + 1);
+      var head = new PeekedSource(source, Limits.INLINE_BYTES + 1);
       length = head.isComplete() ? OptionalLong.of(head.length()) : OptionalLong.empty();
       source = head;
     }

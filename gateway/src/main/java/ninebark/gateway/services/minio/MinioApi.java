@@ -80,8 +80,8 @@ public final class MinioApi {
   private final Map<String, Endpoint> endpoints;
 
   private volatile Optional<StartedStore> started = Optional.empty();
-  private final TierEndpoints tierEndpoints =
-      new TierEndpoints(
+  private final IlmTierEndpoints tierEndpoints =
+      new IlmTierEndpoints(
           () ->
               started
                   .flatMap(StartedStore::tiers)

@@ -20,8 +20,10 @@ import org.junit.jupiter.api.Test;
 class AwsServiceTest {
   private static final String ACCEPTED =
       "<SendMessageBatchResultEntry><MessageId>m</MessageId></SendMessageBatchResultEntry>";
-  private static final List<Message> MESSAGES =
-      List.of(new Message("1", "a", new byte[] {'A'}), new Message("2", "b", new byte[] {'B'}));
+  private static final List<EventMessage> MESSAGES =
+      List.of(
+          new EventMessage("1", "a", new byte[] {'A'}),
+          new EventMessage("2", "b", new byte[] {'B'}));
 
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private HttpServer server;

@@ -25,7 +25,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.placement.Relocation;
-import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.ShardVerification;
 import ninebark.storagenode.shard.LocalDisks;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -164,7 +164,7 @@ public final class DrivePositions {
   private Relocation.Result withUnverifiedDisks(ClusterMap map) {
     var own = map.disks().stream().map(DiskLocation::disk).filter(isOwn).toList();
     return new Relocation.Result.Planned(
-        map.withGroups(Verification.unverified(map.groups(), own)));
+        map.withGroups(ShardVerification.unverified(map.groups(), own)));
   }
 
   /** Starts to write the positions to the next drive, if they have changed. */

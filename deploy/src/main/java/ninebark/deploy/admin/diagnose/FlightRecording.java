@@ -7,7 +7,7 @@ import java.util.List;
 import jdk.jfr.Recording;
 
 /** Records a profile of this process with the JDK's Flight Recorder. */
-final class Profile {
+final class FlightRecording {
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(10);
 
   /**
@@ -26,7 +26,7 @@ final class Profile {
           "jdk.ThreadCPULoad",
           "jdk.Compilation");
 
-  private Profile() {}
+  private FlightRecording() {}
 
   /** Records for some time, and returns the file's content. */
   static byte[] record(Duration time) throws IOException, InterruptedException {

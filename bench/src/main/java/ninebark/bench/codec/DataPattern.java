@@ -10,7 +10,7 @@ import java.util.random.RandomGenerator;
  * coders have for zeros, constants and repetitions, but real data does. The structure of each kind
  * is the same with every seed.
  */
-enum Content {
+enum DataPattern {
   RANDOM("random data"),
   ZEROS("zeros"),
   ONES("bytes of ff"),
@@ -41,7 +41,7 @@ enum Content {
 
   private final String description;
 
-  Content(String description) {
+  DataPattern(String description) {
     this.description = description;
   }
 

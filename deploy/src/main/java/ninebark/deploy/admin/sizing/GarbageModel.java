@@ -9,8 +9,8 @@ package ninebark.deploy.admin.sizing;
  * @see "Peter Desnoyers, Analytic Models of SSD Write Performance, ACM Transactions on Storage,
  *     2014"
  */
-public record Garbage(double share, double copiesPerByte) {
-  public static final Garbage NONE = new Garbage(0, 0);
+public record GarbageModel(double share, double copiesPerByte) {
+  public static final GarbageModel NONE = new GarbageModel(0, 0);
 
   /** The mean share if everything is compacted just when half of it is deleted. */
   private static final double SHARE_AT_HALF = 0.28;
@@ -22,12 +22,12 @@ public record Garbage(double share, double copiesPerByte) {
    *
    * @param fill the used part of the drives
    */
-  static Garbage ofPacks(double fill, double objectsPerPack) {
+  static GarbageModel ofPacks(double fill, double objectsPerPack) {
     return of(Math.clamp(0.5 - 2 * (fill - 0.6), 0.1, 0.5), objectsPerPack);
   }
 
   /** Returns the garbage of containers: two fifths of the free space, or a tenth of the used. */
-  static Garbage ofContainers(double fill, Installation store) {
+  static GarbageModel ofContainers(double fill, Installation store) {
     return of(Math.max(0.1, 0.4 * (1 - fill) / fill), store.containerBytes() / SHARD_BYTES);
   }
 
@@ -35,7 +35,7 @@ public record Garbage(double share, double copiesPerByte) {
    * @param pieces the number of things in a pack or container that are deleted independently; the
    *     fewer they are, the more often all of them are deleted, which needs no copy
    */
-  private static Garbage of(double allowed, double pieces) {
+  private static GarbageModel of(double allowed, double pieces) {
     double count = Math.max(1, pieces);
     double share = Math.min(allowed, SHARE_AT_HALF * (1 - 1 / count));
     double spread = 1 + 1 / (2 * count);
@@ -45,6 +45,6 @@ public record Garbage(double share, double copiesPerByte) {
     for (int step = 0; step < 500; step++) {
       live = Math.exp(-room * (1 - live));
     }
-    return new Garbage(share, pieces <= 1 ? 0 : Math.max(0, 1 / (1 - live) / spread - 1));
+    return new GarbageModel(share, pieces <= 1 ? 0 : Math.max(0, 1 / (1 - live) / spread - 1));
   }
 }

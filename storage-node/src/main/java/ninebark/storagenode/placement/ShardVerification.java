@@ -25,8 +25,8 @@ import ninebark.storagenode.ShardDisk;
  * <p>Redundancy counts only after verification. Every permission, advice and durability claim
  * relies on the shards that are not reported here.
  */
-public final class Verification {
-  private Verification() {}
+public final class ShardVerification {
+  private ShardVerification() {}
 
   /** Returns the groups with all positions of these disks marked unverified. */
   public static List<PlacementGroup> unverified(

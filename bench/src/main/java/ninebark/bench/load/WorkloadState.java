@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * The state shared by all workers of a workload: the number of prepared objects, and the numbers of
  * the next ones to create and to delete.
  */
-record Plan(
+record WorkloadState(
     LoadObjects objects,
     S3Steps steps,
     long seed,

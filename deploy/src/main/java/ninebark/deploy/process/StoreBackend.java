@@ -19,7 +19,7 @@ import ninebark.storagenode.task.DiskTasks;
 import ninebark.storagenode.task.TaskRunner;
 
 /** The index and the disks below a gateway: those of a single server, or those of a cluster. */
-sealed interface Backend permits ServerBackend, MemberBackend {
+sealed interface StoreBackend permits ServerBackend, MemberBackend {
   Index index();
 
   /** Returns the index replica in this process, if there is one. */

@@ -23,7 +23,7 @@ import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.file.Drive;
 import org.junit.jupiter.api.Test;
 
-class VerificationTest {
+class ShardVerificationTest {
   private static final UUID STORE = new UUID(1, 1);
   private static final GroupId GROUP = new GroupId(0);
   private static final ShardSet ALL = ShardSet.range(0, 8);
@@ -46,13 +46,13 @@ class VerificationTest {
   }
 
   private static int redundancy(ClusterMap map, Integer... offline) {
-    return Verification.remainingRedundancy(
+    return ShardVerification.remainingRedundancy(
         map.groups().getFirst(),
         disk -> List.of(offline).contains((int) disk.value().getLeastSignificantBits()));
   }
 
   private static ClusterMap emptied(ClusterMap map, int disk) {
-    return Verification.updateDisks(
+    return ShardVerification.updateDisks(
             map,
             id ->
                 Optional.of(holding(id, id.equals(disk(disk)) ? new UUID(2, map.epoch()) : STORE)))
@@ -76,14 +76,15 @@ class VerificationTest {
 
   @Test
   void an_emptied_disk_counts_as_missing_until_it_is_verified() {
-    assertThat(Verification.updateDisks(map, id -> Optional.of(holding(id, STORE)))).isEmpty();
+    assertThat(ShardVerification.updateDisks(map, id -> Optional.of(holding(id, STORE)))).isEmpty();
     var after = emptied(map, 3);
     assertThat(ClusterMapChange.refusal(map, after)).isEmpty();
     assertThat(redundancy(after)).isEqualTo(1);
     assertThat(redundancy(after, 5)).isZero();
     assertThat(redundancy(after, 3)).describedAs("the same disk is offline too").isEqualTo(1);
     var verified =
-        Verification.markVerified(after, after.groups().getFirst(), ALL, _ -> true).orElseThrow();
+        ShardVerification.markVerified(after, after.groups().getFirst(), ALL, _ -> true)
+            .orElseThrow();
     assertThat(ClusterMapChange.refusal(after, verified)).isEmpty();
     assertThat(redundancy(verified)).isEqualTo(2);
   }
@@ -95,10 +96,11 @@ class VerificationTest {
     assertThat(redundancy(after)).describedAs("disk 1 may fail, but no other with it").isEqualTo(1);
     assertThat(redundancy(after, 0)).describedAs("disk 1 or any other may fail").isEqualTo(1);
     var gap = Map.of(GROUP, Set.of(ShardSet.of(5)));
-    var weak = Verification.reportGaps(after, gap).orElseThrow();
+    var weak = ShardVerification.reportGaps(after, gap).orElseThrow();
     assertThat(redundancy(weak)).describedAs("without disk 1, a stripe lacks three").isZero();
     var sameShard = Map.of(GROUP, Set.of(ShardSet.of(0)));
-    assertThat(redundancy(Verification.reportGaps(after, sameShard).orElseThrow())).isEqualTo(1);
+    assertThat(redundancy(ShardVerification.reportGaps(after, sameShard).orElseThrow()))
+        .isEqualTo(1);
   }
 
   @Test
@@ -106,10 +108,10 @@ class VerificationTest {
     var first = emptied(map, 3);
     var checked = first.groups().getFirst();
     var again = emptied(first, 3);
-    assertThat(Verification.markVerified(again, checked, ALL, _ -> true)).isEmpty();
+    assertThat(ShardVerification.markVerified(again, checked, ALL, _ -> true)).isEmpty();
     var gap = Map.of(GROUP, Set.of(ShardSet.of(1)));
-    var other = Verification.reportGaps(first, gap).orElseThrow();
-    var verified = Verification.markVerified(other, checked, ALL, _ -> true).orElseThrow();
+    var other = ShardVerification.reportGaps(first, gap).orElseThrow();
+    var verified = ShardVerification.markVerified(other, checked, ALL, _ -> true).orElseThrow();
     assertThat(verified.groups().getFirst().missing().unverified()).isEmpty();
     assertThat(redundancy(verified)).describedAs("the later gap is still recorded").isEqualTo(1);
   }
@@ -117,7 +119,7 @@ class VerificationTest {
   @Test
   void gaps_of_different_stripes_do_not_add_up_but_each_adds_to_unverified_positions() {
     var gaps = Map.of(GROUP, Set.of(ShardSet.of(1), ShardSet.of(2)));
-    var after = Verification.reportGaps(map, gaps).orElseThrow();
+    var after = ShardVerification.reportGaps(map, gaps).orElseThrow();
     assertThat(redundancy(after)).isEqualTo(1);
     assertThat(redundancy(after, 7)).isZero();
     assertThat(redundancy(emptied(after, 1))).describedAs("shard 1 and shard 2").isZero();
@@ -127,10 +129,10 @@ class VerificationTest {
   void a_verification_of_some_positions_leaves_the_others_as_they_were() {
     var emptied = emptied(emptied(map, 3), 4);
     var gap = Map.of(GROUP, Set.of(ShardSet.of(1, 2)));
-    var before = Verification.reportGaps(emptied, gap).orElseThrow();
+    var before = ShardVerification.reportGaps(emptied, gap).orElseThrow();
     var group = before.groups().getFirst();
     var verified =
-        Verification.markVerified(before, group, ALL.without(2).without(4), _ -> true)
+        ShardVerification.markVerified(before, group, ALL.without(2).without(4), _ -> true)
             .orElseThrow();
     var missing = verified.groups().getFirst().missing();
     assertThat(missing.unverified()).containsOnlyKeys(4);
@@ -142,10 +144,11 @@ class VerificationTest {
     var now = map;
     for (int shard = 0; shard < 8; shard++) {
       now =
-          Verification.reportGaps(now, Map.of(GROUP, Set.of(ShardSet.of(shard, (shard + 1) % 8))))
+          ShardVerification.reportGaps(
+                  now, Map.of(GROUP, Set.of(ShardSet.of(shard, (shard + 1) % 8))))
               .orElseThrow();
     }
-    now = Verification.reportGaps(now, Map.of(GROUP, Set.of(ShardSet.of(0)))).orElseThrow();
+    now = ShardVerification.reportGaps(now, Map.of(GROUP, Set.of(ShardSet.of(0)))).orElseThrow();
     assertThat(now.groups().getFirst().missing().gaps()).containsOnlyKeys(ShardSet.range(0, 8));
   }
 

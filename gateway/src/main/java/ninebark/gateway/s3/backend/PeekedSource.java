@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import ninebark.gateway.http.message.ByteSource;
 
 /** A source whose first bytes are buffered, to find out whether the body is small. Threads: one. */
-public final class ReadAhead implements ByteSource {
+public final class PeekedSource implements ByteSource {
   private final ByteSource source;
   private final ByteBuffer buffer;
   private final boolean isComplete;
@@ -14,7 +14,7 @@ public final class ReadAhead implements ByteSource {
   private ByteBuffer rest = ByteBuffer.allocate(0);
 
   /** Reads up to {@code maxBytes} bytes. */
-  public ReadAhead(ByteSource source, int maxBytes) throws IOException {
+  public PeekedSource(ByteSource source, int maxBytes) throws IOException {
     this.source = source;
     this.buffer = ByteBuffer.allocate(maxBytes);
     boolean isComplete = false;

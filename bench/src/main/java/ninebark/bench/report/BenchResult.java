@@ -18,12 +18,12 @@ import tools.jackson.databind.json.JsonMapper;
  * @param ceilings limits of the machine; empty if not measured
  * @param runs one or more runs of the same measurement
  */
-public record Report(
+public record BenchResult(
     int format,
     String command,
     String startedAt,
     Map<String, String> parameters,
-    Machine machine,
+    BenchHost machine,
     List<Ceiling> ceilings,
     List<Run> runs) {
   public static final int FORMAT = 2;
@@ -92,8 +92,8 @@ public record Report(
     }
   }
 
-  public static Report read(Path file) throws IOException {
-    var report = read(file, Report.class);
+  public static BenchResult read(Path file) throws IOException {
+    var report = read(file, BenchResult.class);
     if (report.format() != FORMAT || report.runs() == null) {
       throw new IOException(file + " is not a benchmark report of format " + FORMAT);
     }

@@ -40,7 +40,7 @@ import ninebark.storagenode.units.Amounts;
  * restore point. The manifest has its position in each change feed, so the feed says exactly which
  * keys those are, without any clock. Every other difference is a fault. Threads: one.
  */
-final class StoreComparison {
+final class RehearsalComparison {
   private static final int PAGE = 500;
 
   /** The change feeds are read once for so many differences. */
@@ -54,7 +54,7 @@ final class StoreComparison {
   private long equalCount;
   private long changedCount;
 
-  StoreComparison(
+  RehearsalComparison(
       RestoreTarget live, RestoreTarget restored, RestoreSample sample, Transcript transcript) {
     this.live = live;
     this.restored = restored;
@@ -111,18 +111,18 @@ final class StoreComparison {
         equalCount += count;
         return Optional.empty();
       }
-      if (!here.map(StoreComparison::nameOf).equals(there.map(StoreComparison::nameOf))) {
+      if (!here.map(RehearsalComparison::nameOf).equals(there.map(RehearsalComparison::nameOf))) {
         return Optional.of(
             "the backup has %s where this store has %s"
                 .formatted(
-                    there.map(StoreComparison::nameOf).orElse("nothing"),
-                    here.map(StoreComparison::nameOf).orElse("nothing")));
+                    there.map(RehearsalComparison::nameOf).orElse("nothing"),
+                    here.map(RehearsalComparison::nameOf).orElse("nothing")));
       }
       var name = nameOf(here.orElseThrow());
       if (!here.get()
           .object()
-          .map(StoreComparison::metadataOf)
-          .equals(there.get().object().map(StoreComparison::metadataOf))) {
+          .map(RehearsalComparison::metadataOf)
+          .equals(there.get().object().map(RehearsalComparison::metadataOf))) {
         return Optional.of(name + " has other metadata in the backup");
       }
       try {

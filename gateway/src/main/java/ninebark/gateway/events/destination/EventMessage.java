@@ -8,4 +8,4 @@ package ninebark.gateway.events.destination;
  * @param body JSON
  */
 @SuppressWarnings("ArrayRecordComponent")
-public record Message(String id, String key, byte[] body) {}
+public record EventMessage(String id, String key, byte[] body) {}

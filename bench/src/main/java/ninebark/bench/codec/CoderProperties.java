@@ -18,8 +18,8 @@ import ninebark.erasure.durability.DecodablePatterns;
  * @param updatedParities see {@link CodeFigures}
  * @param losses a result for each loss that the user chose
  */
-record Findings(
-    Set<Operation> operations,
+record CoderProperties(
+    Set<TimedOperation> operations,
     Granularity granularity,
     String version,
     List<Repair> repairs,

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** The properties of the machine that matter for a result, without its host name. */
-public record Machine(String cpu, int cores, long memoryBytes, String os, String java) {
-  public static Machine current() {
-    return new Machine(
+public record BenchHost(String cpu, int cores, long memoryBytes, String os, String java) {
+  public static BenchHost current() {
+    return new BenchHost(
         field(Path.of("/proc/cpuinfo"), "model name", System.getProperty("os.arch")),
         Runtime.getRuntime().availableProcessors(),
         memory(),

@@ -20,7 +20,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 /** The calls behind {@code mc ilm tier}. Threads: safe. */
-record TierEndpoints(Supplier<TierAdmin> tiers) {
+record IlmTierEndpoints(Supplier<TierAdmin> tiers) {
   private static final Pattern OF_TIER = Pattern.compile("(GET|POST|DELETE) tier/([^/]+)");
   private static final S3Response DONE = S3Response.of(204, Headers.EMPTY);
 

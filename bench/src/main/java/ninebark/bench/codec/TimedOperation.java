@@ -3,12 +3,12 @@ package ninebark.bench.codec;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.IntFunction;
-import ninebark.bench.coder.Call;
+import ninebark.bench.coder.CoderCall;
 import ninebark.bench.coder.Positions;
 import ninebark.bench.coder.Shape;
 
 /** The operations that can be timed. */
-enum Operation {
+enum TimedOperation {
   ENCODE("computes all parities", "data bytes of the stripe"),
   VERIFY("compares the parities with the data", "data bytes of the stripe"),
   REPAIR("computes each shard in turn, from what the coder asks for", "repaired bytes"),
@@ -19,7 +19,7 @@ enum Operation {
   private final String work;
   private final String counted;
 
-  Operation(String work, String counted) {
+  TimedOperation(String work, String counted) {
     this.work = work;
     this.counted = counted;
   }
@@ -66,20 +66,20 @@ enum Operation {
    *
    * @param repairSources returns the shards from which the coder repairs a shard
    */
-  List<Call> calls(Shape shape, IntFunction<Positions> repairSources) {
+  List<CoderCall> calls(Shape shape, IntFunction<Positions> repairSources) {
     return switch (this) {
-      case ENCODE -> List.of(Call.encode(shape));
-      case VERIFY -> List.of(Call.verify(shape));
+      case ENCODE -> List.of(CoderCall.encode(shape));
+      case VERIFY -> List.of(CoderCall.verify(shape));
       case REPAIR, RANGE ->
           Positions.range(0, callCount(shape)).stream()
-              .mapToObj(lost -> Call.decode(repairSources.apply(lost), Positions.of(lost)))
+              .mapToObj(lost -> CoderCall.decode(repairSources.apply(lost), Positions.of(lost)))
               .toList();
       case DECODE -> {
         var lost = Positions.range(0, shape.tolerance());
-        yield List.of(Call.decode(shape.all().minus(lost), lost));
+        yield List.of(CoderCall.decode(shape.all().minus(lost), lost));
       }
       // Not the first: its coefficients are all 1 in some matrices.
-      case UPDATE -> List.of(Call.update(shape, shape.k() - 1));
+      case UPDATE -> List.of(CoderCall.update(shape, shape.k() - 1));
     };
   }
 

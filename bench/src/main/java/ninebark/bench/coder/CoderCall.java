@@ -3,7 +3,8 @@ package ninebark.bench.coder;
 import java.io.Serializable;
 
 /** A function of a {@link Coder}, with the shards that it gets and those that it must compute. */
-public record Call(Function function, Positions present, Positions wanted) implements Serializable {
+public record CoderCall(Function function, Positions present, Positions wanted)
+    implements Serializable {
   public enum Function {
     ENCODE,
     DECODE,
@@ -11,25 +12,25 @@ public record Call(Function function, Positions present, Positions wanted) imple
     UPDATE
   }
 
-  public static Call encode(Shape shape) {
-    return new Call(Function.ENCODE, shape.data(), shape.parity());
+  public static CoderCall encode(Shape shape) {
+    return new CoderCall(Function.ENCODE, shape.data(), shape.parity());
   }
 
-  public static Call decode(Positions present, Positions wanted) {
-    return new Call(Function.DECODE, present, wanted);
+  public static CoderCall decode(Positions present, Positions wanted) {
+    return new CoderCall(Function.DECODE, present, wanted);
   }
 
   /** Returns the decoding of the lost shards from all others of the {@code n}. */
-  static Call repair(Positions lost, int n) {
+  static CoderCall repair(Positions lost, int n) {
     return decode(Positions.range(0, n).minus(lost), lost);
   }
 
-  public static Call verify(Shape shape) {
-    return new Call(Function.VERIFY, shape.all(), Positions.NONE);
+  public static CoderCall verify(Shape shape) {
+    return new CoderCall(Function.VERIFY, shape.all(), Positions.NONE);
   }
 
-  public static Call update(Shape shape, int changed) {
-    return new Call(Function.UPDATE, Positions.of(changed), shape.parity());
+  public static CoderCall update(Shape shape, int changed) {
+    return new CoderCall(Function.UPDATE, Positions.of(changed), shape.parity());
   }
 
   /** Returns a letter per shard, for coders in other languages: present, wanted or neither. */
