@@ -41,8 +41,8 @@ import ninebark.storagenode.units.Amounts;
  * trailer        64  SHA-256 of the pack's name and its other bytes, encrypted
  * </pre>
  *
- * <p>From feature level {@value #REDUNDANT_LEVEL} on, all metadata is stored twice. A manifest has
- * the same bytes under a second name with another MAC, and each pack of records has a {@linkplain
+ * <p>All metadata is stored twice, except in old archives of feature level 1. A manifest has the
+ * same bytes under a second name with another MAC, and each pack of records has a {@linkplain
  * PackRange#mirror mirror}. The data of objects is stored once.
  *
  * <p>Each kind of record has its own key, derived from the root key. No client can choose that key
@@ -52,9 +52,6 @@ public final class ArchiveFormat<T> {
   public static final String MANIFESTS = "manifests/";
   public static final String PACKS = "packs/";
   public static final int TRAILER_BYTES = 32 + DataCipher.OVERHEAD_BYTES;
-
-  /** The feature level from which metadata has two copies, and manifests have a lineage. */
-  public static final int REDUNDANT_LEVEL = 2;
 
   /**
    * Continues the prefix of each listing; all names have this digit first. An object that is named
@@ -189,13 +186,6 @@ public final class ArchiveFormat<T> {
     } catch (IOException | IllegalArgumentException _) {
       throw new DamagedObjectException(name, "is malformed, or needs a newer release of Ninebark");
     }
-  }
-
-  /** Returns true if a sealed record may begin at this position. */
-  static boolean hasHeadAt(byte[] bytes, int at) {
-    return bytes.length - at >= HEAD.length
-        && bytes[at] == HEAD[0]
-        && Arrays.equals(bytes, at, at + HEAD.length, HEAD, 0, HEAD.length);
   }
 
   /** Returns the SHA-256 of a value's encoding, in hexadecimal. */

@@ -42,14 +42,6 @@ final class ArchiveNames {
     return packs(millis, number).getLast();
   }
 
-  /** Returns the pack that its writer named before a pack without a mirror. */
-  Optional<StripeId> packBefore(StripeId pack) {
-    int number = (int) (pack.serial() >>> Integer.SIZE);
-    return keyVersion(pack).stream()
-        .mapToObj(packs(pack.createdMillis(), number - 1)::get)
-        .findFirst();
-  }
-
   /** Returns empty if the name was planted, or needs another root key. */
   Optional<ManifestName> authenticate(Instant time, String name) {
     for (int copy = 0; copy < MANIFEST_COPIES; copy++) {

@@ -28,7 +28,6 @@ public final class Catalog {
 
   private CatalogKey from = new CatalogKey(0, "");
   private CatalogKey until = END;
-  private boolean salvages;
   private Predicate<StripeId> isRead = _ -> true;
 
   /** The key that is being read, and the run that has it. */
@@ -43,14 +42,6 @@ public final class Catalog {
     this.archive = archive;
     this.damage = damage;
     this.runs = runs.reversed().stream().map(RunCursor::new).toList();
-  }
-
-  /** Returns a cursor for a restore, which {@linkplain PageSalvage saves} what it can. */
-  public static Catalog salvaging(
-      Archive archive, List<Manifest.Run> runs, Consumer<String> damage) {
-    var catalog = new Catalog(archive, runs, damage);
-    catalog.salvages = true;
-    return catalog;
   }
 
   Archive archive() {
@@ -186,21 +177,9 @@ public final class Catalog {
       try {
         expand(run.table(), run.height());
       } catch (DamagedObjectException lost) {
-        var salvage = new PageSalvage(archive, run);
-        if (salvages) {
-          salvage.find().forEach(page -> pages.add(new Page(page, 0)));
-        }
         damage.accept(
-            salvage.entryCount() == run.entryCount()
-                ? "%s; the %d records of the catalog that it lists were found without it"
-                    .formatted(lost.getMessage(), run.entryCount())
-                : "%s, so %d records of the catalog are unknown, and objects may be missing or older%s"
-                    .formatted(
-                        lost.getMessage(),
-                        run.entryCount() - salvage.entryCount(),
-                        salvages && salvage.needsOlderKey()
-                            ? ". The older key file may find them, although a person who knew that key could have forged them"
-                            : ""));
+            "%s, so %d records of the catalog are unknown, and objects may be missing or older"
+                .formatted(lost.getMessage(), run.entryCount()));
       }
       isOpen = true;
     }

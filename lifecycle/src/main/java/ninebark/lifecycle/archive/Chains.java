@@ -53,7 +53,6 @@ public final class Chains {
   private Instant position = Instant.MAX;
   private Optional<Instant> newestRefused = Optional.empty();
   private long refusedCount;
-  private Optional<Instant> newestRetried = Optional.empty();
   private Optional<ReadRefusedException> withheldTip = Optional.empty();
 
   /** A chain, as far as the walk has followed it. */
@@ -171,11 +170,6 @@ public final class Chains {
                     ArchiveFormat.name(time),
                     time,
                     refusedCount > 1 ? ", and " + (refusedCount - 1) + " more" : ""));
-  }
-
-  /** Returns the newest manifest that looks like a failed upload at feature level 1. */
-  public Optional<Instant> newestRetried() {
-    return newestRetried;
   }
 
   /** Returns the provider's error for a name that is newer than all manifests that were read. */
@@ -298,11 +292,7 @@ public final class Chains {
     var chain = new Chain(tip, !isTrusted || abandoned.contains(tip.time()));
     chain.isVerified = isTrusted;
     chains.removeAll(chains.stream().filter(this::isAbsorbed).toList());
-    if (chains.stream().anyMatch(other -> isRetry(other.oldest, tip))) {
-      if (!chain.isAbandoned && newestRetried.isEmpty()) {
-        newestRetried = Optional.of(tip.time());
-      }
-    } else if (makeRoomFor(chain)) {
+    if (chains.stream().noneMatch(other -> isRetry(other.oldest, tip)) && makeRoomFor(chain)) {
       chains.add(chain);
     }
     return chain;

@@ -64,7 +64,7 @@ public final class ManifestWriter {
 
   private Set<StripeId> retired = Set.of();
   private boolean needsScan = true;
-  private WriterLimits newestLimits = WriterLimits.DEFAULT;
+  private WriterLimits limits = WriterLimits.DEFAULT;
   private Map<String, Integer> finishedParts = Map.of();
   private boolean needsRepair;
   private boolean hasMore;
@@ -96,9 +96,9 @@ public final class ManifestWriter {
     sentMillis = head.map(last -> last.time().toEpochMilli()).orElse(0L);
   }
 
-  /** Replaces the sizes that apply from feature level 2 on, so that a test needs little data. */
+  /** Replaces the default sizes, so that a test needs little data. */
   void setLimits(WriterLimits limits) {
-    newestLimits = limits;
+    this.limits = limits;
   }
 
   /** Retires further packs. */
@@ -186,7 +186,7 @@ public final class ManifestWriter {
             Map.of(),
             last.progress(),
             last.keep(),
-            isRedundant() ? lineage(now, endsKey) : Optional.empty(),
+            lineage(now, endsKey),
             last.rewrite()),
         lockedUntil);
   }
@@ -214,13 +214,9 @@ public final class ManifestWriter {
             other.progress().keySet().stream()
                 .collect(Collectors.toMap(id -> id, _ -> BucketProgress.NEW)),
             other.keep(),
-            isRedundant() ? lineage(now, false) : Optional.empty(),
+            lineage(now, false),
             Optional.empty()),
         lockedUntil);
-  }
-
-  private boolean isRedundant() throws IOException {
-    return source.index().query(new Query.ReadFeatureLevel()) >= ArchiveFormat.REDUNDANT_LEVEL;
   }
 
   private Optional<Manifest.Lineage> lineage(Instant clock, boolean endsKey) {
@@ -292,7 +288,7 @@ public final class ManifestWriter {
   public Manifest write(Instant now, Duration mergeInterval, Optional<Instant> lockedUntil)
       throws IOException {
     damage = Optional.empty();
-    return new Round(nextTime(now), now, lockedUntil, isRedundant()).write(mergeInterval);
+    return new Round(nextTime(now), now, lockedUntil).write(mergeInterval);
   }
 
   /**
@@ -338,10 +334,8 @@ public final class ManifestWriter {
     private final long beganNanos = System.nanoTime();
     private final Instant time;
     private final Instant now;
-    private final boolean isRedundant;
     private final Optional<Instant> lockedUntil;
     private final PackWriter data;
-    private final WriterLimits limits;
     private final Map<Long, BucketProgress> lastProgress =
         head.map(Manifest::progress).orElse(Map.of());
 
@@ -356,18 +350,17 @@ public final class ManifestWriter {
     private boolean hasDamage;
     private boolean isBehind;
 
-    Round(Instant time, Instant now, Optional<Instant> lockedUntil, boolean isRedundant) {
+    Round(Instant time, Instant now, Optional<Instant> lockedUntil) {
       this.time = time;
       this.now = now;
-      this.isRedundant = isRedundant;
       this.lockedUntil = lockedUntil;
-      limits = isRedundant ? newestLimits : WriterLimits.OF_LEVEL_1;
+
       data = new PackWriter(archive, time, lockedUntil, 1);
-      records = new PackWriter(archive, time, lockedUntil, isRedundant ? 2 : 1);
+      records = new PackWriter(archive, time, lockedUntil, 2);
     }
 
     Manifest write(Duration mergeInterval) throws IOException {
-      long lastBucket = isRedundant ? source.index().query(new Query.ReadLastBucket()) : 0;
+      long lastBucket = source.index().query(new Query.ReadLastBucket());
       var buckets = includedBuckets();
       needsRepair |= rewrite.filter(Manifest.Rewrite::needsRepair).isPresent();
       isRepairOwed = needsRepair && rewrite.isPresent();
@@ -411,7 +404,7 @@ public final class ManifestWriter {
               packs,
               progress,
               keep,
-              isRedundant ? lineage(now.plus(duration), false) : Optional.empty(),
+              lineage(now.plus(duration), false),
               rewrite));
       settings = Optional.of(current);
       return head.orElseThrow();
@@ -494,7 +487,7 @@ public final class ManifestWriter {
     private boolean isFullRunDue(Duration mergeInterval) {
       // After an upgrade, a full run gives the whole catalog its second copy.
       return needsRepair
-          || head.filter(last -> !isRedundant || last.settings().getFirst().mirror().isPresent())
+          || head.filter(last -> last.settings().getFirst().mirror().isPresent())
               .filter(last -> last.merged().plus(mergeInterval).isAfter(time))
               .isEmpty();
     }
@@ -653,7 +646,7 @@ public final class ManifestWriter {
               : records.add(
                   ArchiveFormat.IDENTITIES,
                   new StoreSettings.IdentityDocuments(source.identities().export()));
-      var tierOptions = source.tierOptions().filter(_ -> isRedundant);
+      var tierOptions = source.tierOptions();
       return new StoreSettings(described, epoch, identities, lastBucket, tierOptions);
     }
 

@@ -20,14 +20,4 @@ record WriterLimits(
     long rewriteEntryCount) {
   static final WriterLimits DEFAULT =
       new WriterLimits(256 << 10, 512, 32 << 10, 64 << 20, 1 << 30, 500_000);
-
-  /** Release 0.1.0 knows no nested tables, pieces of large versions, or unfinished full runs. */
-  static final WriterLimits OF_LEVEL_1 =
-      new WriterLimits(
-          DEFAULT.pageBytes,
-          Integer.MAX_VALUE,
-          Integer.MAX_VALUE,
-          Long.MAX_VALUE,
-          Long.MAX_VALUE,
-          Long.MAX_VALUE);
 }

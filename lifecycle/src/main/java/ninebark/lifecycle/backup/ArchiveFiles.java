@@ -65,7 +65,7 @@ public final class ArchiveFiles {
   }
 
   public void forEach(Consumer<CurrentObject> visitor) throws IOException {
-    var catalog = Catalog.salvaging(archive, manifest.runs(), problems);
+    var catalog = new Catalog(archive, manifest.runs(), problems);
     for (var each : scope.select(settings)) {
       catalog.select(each.bucket().id(), scope.prefix());
       while (catalog.peek().isPresent()) {

@@ -16,7 +16,6 @@ import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.Chains;
 import ninebark.lifecycle.archive.Manifest;
 import ninebark.lifecycle.archive.ManifestListing;
-import ninebark.lifecycle.archive.ManifestSummary;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.lifecycle.archive.StoredManifest;
 import ninebark.lifecycle.backup.PruningDecision.Obstacle;
@@ -244,9 +243,6 @@ final class BackupCheck {
             && (kept.isIntact() || kept.addPacksOf(head));
     boolean isOnlyWriter = listing.own.isPresent() && checkWriters(chains, kept, listing.sent);
     chains.refused().ifPresent(transcript::problem);
-    if (isOnlyWriter) {
-      noteFork(chains, kept);
-    }
     reportTampering(listing.manifests, listing.hidden, kept);
     content.run(head, kept, listing.packs);
 
@@ -471,25 +467,6 @@ final class BackupCheck {
       transcript.problem(new SecondWriterException().getMessage());
     }
     return rivals.isEmpty() && sent.role() == BackupState.Role.WRITER;
-  }
-
-  /**
-   * Reports a chain that this store has given up at feature level 1, where no manifest can say so.
-   * Otherwise the operator would first learn of that chain during a restore.
-   */
-  private void noteFork(Chains chains, KeptManifests kept) {
-    chains.found().stream()
-        .filter(chain -> !chain.isAbandoned() && !kept.ownChains().contains(chain))
-        .map(Chains.Chain::tip)
-        .filter(tip -> !tip.hasLineage())
-        .map(ManifestSummary::time)
-        .findFirst()
-        .or(chains::newestRetried)
-        .ifPresent(
-            time ->
-                transcript.note(
-                    "The restore points fork: %s (%s) is the newest manifest of a chain that this store does not continue, which the format of release 0.1.0 cannot record. Until that manifest is pruned, a restore asks which restore point is right."
-                        .formatted(ArchiveFormat.name(time), time)));
   }
 
   private void reportHidden(String name) {

@@ -296,17 +296,6 @@ record BackupState(
                 url, Optional.empty(), Optional.empty(), 0, Optional.empty(), Optional.empty()));
   }
 
-  /** Returns the times of the newest manifests of all remote tiers. */
-  List<Instant> tierHeads() throws IOException {
-    var heads = new ArrayList<Instant>();
-    for (var report : index.query(new Query.ListReports(PartialBackup.ROWS))) {
-      if (report.name().endsWith("/" + WRITTEN.name)) {
-        open(WRITTEN, report).head().ifPresent(heads::add);
-      }
-    }
-    return heads;
-  }
-
   Optional<Checked> checked(BackupPlan plan) throws IOException {
     return read(CHECKED).filter(found -> found.url.equals(plan.access().url()));
   }

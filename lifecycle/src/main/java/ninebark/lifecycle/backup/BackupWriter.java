@@ -45,7 +45,6 @@ final class BackupWriter {
   private final Provider provider;
   private Optional<ManifestWriter> writer = Optional.empty();
   private Optional<BackupState.Checked> appliedCheck = Optional.empty();
-  private List<Instant> tierHeads = List.of();
 
   BackupWriter(ArchiveSource source, BackupState state, Provider provider) {
     this.source = source;
@@ -135,9 +134,6 @@ final class BackupWriter {
 
     private final Set<Instant> knownManifests = new HashSet<>();
 
-    /** True if the provider returns the head, but release 0.1.0 has recorded no digest of it. */
-    private boolean isHeadUnverifiable;
-
     Round(BackupPlan plan, BackupState.Written before, Instant now) throws IOException {
       this.plan = plan;
       this.before = before;
@@ -178,8 +174,6 @@ final class BackupWriter {
       boolean hasCaughtUp = false;
       if (takesOver) {
         hasCaughtUp = openByTakeOver(head, missing, isBehind);
-      } else if (isLastUploadOfOlderRelease(head, others)) {
-        open(Optional.of(others.successors().getFirst()), head);
       } else if (isBehind) {
         leave(head, others, wasTakenOver(head, others));
         throw new SecondWriterException();
@@ -191,7 +185,7 @@ final class BackupWriter {
         verifyLock(head.get());
       }
       var manifest = upload();
-      var withheld = isHeadUnverifiable || hasCaughtUp ? Optional.<Instant>empty() : missing;
+      var withheld = hasCaughtUp ? Optional.<Instant>empty() : missing;
       state.update(
           current -> {
             if (takesOver) {
@@ -317,28 +311,6 @@ final class BackupWriter {
     }
 
     /**
-     * Release 0.1.0 does not record a manifest before its upload, so an interruption leaves it one
-     * successor that the index does not know.
-     */
-    private boolean isLastUploadOfOlderRelease(
-        Optional<StoredManifest> head, OwnChain.Others others) throws IOException {
-      var sent = state.sent(plan);
-      return head.isPresent()
-          && sent.role() == Role.WRITER
-          && !sent.has(head.get().manifest().link())
-          && !others.successors().isEmpty()
-          && others.successors().stream()
-              .map(StoredManifest::keyVersion)
-              .allMatch(this::isNewestKey)
-          && others.successors().stream()
-              .map(StoredManifest::manifest)
-              .allMatch(
-                  other ->
-                      other.lineage().isEmpty()
-                          && other.previous().equals(Optional.of(head.get().time())));
-    }
-
-    /**
      * Returns false for a replaced root key, whose holder could have written a manifest. The store
      * must not continue such a manifest unless it has sent it, because the successor would inherit
      * its catalog, and vouch for it with the newest key. A scan would not notice forged bytes,
@@ -392,13 +364,10 @@ final class BackupWriter {
      * It would replace the real history, and its packs would have no locks.
      */
     private Optional<StoredManifest> replace(Instant lost) throws IOException {
-      var link = state.sent(plan).linkTo(lost);
-      isHeadUnverifiable = link.digest().isEmpty() && archive.manifests().find(link).isPresent();
-      var reason =
-          isHeadUnverifiable
-              ? "may be forged, because release 0.1.0 wrote it with a root key that was replaced since"
-              : "was written, but the provider does not return it";
-      state.reportDamage(plan, ArchiveFormat.name(lost) + ": " + reason, Optional.empty());
+      state.reportDamage(
+          plan,
+          ArchiveFormat.name(lost) + ": was written, but the provider does not return it",
+          Optional.empty());
       abandoned.add(lost);
       var older =
           chain.tips().stream()
@@ -550,13 +519,6 @@ final class BackupWriter {
       applyCheck(manifests, state.checked(plan));
       if (source.tier().isEmpty()) {
         manifests.setKeep(plan.keep());
-        // A tier may have seen a bucket that was deleted before this round. Only a newer restore
-        // point of the backup keeps a recovery from trusting that state of the tier.
-        var heads = state.tierHeads();
-        if (!heads.equals(tierHeads)) {
-          manifests.requireManifest();
-          tierHeads = heads;
-        }
       }
       var manifest =
           manifests.write(

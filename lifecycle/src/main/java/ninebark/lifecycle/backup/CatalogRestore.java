@@ -39,7 +39,7 @@ final class CatalogRestore {
     request = decision.request();
     leftovers = shared.leftovers();
     catalog =
-        Catalog.salvaging(
+        new Catalog(
             archive,
             point.manifest().runs(),
             damage -> {

@@ -173,7 +173,7 @@ record OwnChain(Archive archive, BackupState state, BackupPlan plan, UUID store)
   /**
    * Records a manifest that is about to be uploaded.
    *
-   * @param abandoned the tips that it gives up, which a manifest of feature level 1 cannot name
+   * @param abandoned the tips that it gives up
    */
   void record(Manifest next, List<Instant> abandoned) throws IOException {
     state.update(

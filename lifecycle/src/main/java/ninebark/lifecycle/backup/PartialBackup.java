@@ -22,7 +22,7 @@ import ninebark.storagenode.provider.ProviderAccess;
  */
 public final class PartialBackup {
   /** The prefix of the reports of all tiers in the index. */
-  static final String ROWS = "tier/";
+  private static final String ROWS = "tier/";
 
   private final BackupState state;
   private final BackupPlan plan;

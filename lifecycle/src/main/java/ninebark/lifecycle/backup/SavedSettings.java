@@ -135,7 +135,7 @@ record SavedSettings(
         .flatMap(settings -> settings.buckets().stream())
         .forEach(each -> known.putIfAbsent(each.bucket().id().value(), each.bucket()));
     // The restore's own cursor reports damage in the catalog.
-    var catalog = Catalog.salvaging(archive, manifest.runs(), _ -> {});
+    var catalog = new Catalog(archive, manifest.runs(), _ -> {});
     var buckets = new ArrayList<StoreSettings.OfBucket>();
     for (long id : new TreeSet<>(manifest.progress().keySet())) {
       var elsewhere = Optional.ofNullable(known.get(id));

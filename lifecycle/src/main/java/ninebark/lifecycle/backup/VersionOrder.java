@@ -44,9 +44,6 @@ import ninebark.metadata.Versioning;
 final class VersionOrder {
   private static final int PAGE = 1_000;
 
-  /** The feature level from which the index accepts an {@link ImportedVersion.Place}. */
-  private static final int PLACING_LEVEL = 2;
-
   private final Index index;
 
   /** Reads ahead of the restore, and only for keys that the bucket already has. */
@@ -54,7 +51,6 @@ final class VersionOrder {
 
   private final boolean isOwn;
   private final boolean isTier;
-  private final boolean canPlace;
   private final Instant now;
 
   private Optional<CatalogKey> key = Optional.empty();
@@ -82,8 +78,7 @@ final class VersionOrder {
     this.isOwn = isOwn;
     isTier = archive.isTier();
     // The restore's own cursor reports the damage.
-    catalog = Catalog.salvaging(archive, manifest.runs(), _ -> {});
-    canPlace = index.query(new Query.ReadFeatureLevel()) >= PLACING_LEVEL;
+    catalog = new Catalog(archive, manifest.runs(), _ -> {});
     now = Instant.ofEpochMilli(index.query(new Query.ReadClock()).millis());
   }
 
@@ -92,8 +87,6 @@ final class VersionOrder {
    *
    * @param twin the same upload under another id, whose place the version takes
    * @param isQueued true for a version of this key that is restored, but not yet committed
-   * @throws VersionImport.RefusedException if the version is missing, and the index is too old to
-   *     put it in its place
    */
   ImportedVersion next(
       Bucket bucket,
@@ -136,34 +129,16 @@ final class VersionOrder {
     if (bucket.isReplicated()) {
       return byTime;
     }
-    return canPlace
-        ? new ImportedVersion(
-            saved.id(),
-            saved.lastModified(),
-            true,
-            Optional.of(new ImportedVersion.Place(below.map(Existing::id))))
-        : placeByTime(version, below);
+    return new ImportedVersion(
+        saved.id(),
+        saved.lastModified(),
+        true,
+        Optional.of(new ImportedVersion.Place(below.map(Existing::id))));
   }
 
   /** Returns true if the bucket has a version that is newer than the last restored version. */
   boolean isCovered() {
     return passedCount < existing.size();
-  }
-
-  private ImportedVersion placeByTime(Existing version, Optional<Existing> below)
-      throws VersionImport.RefusedException {
-    var newer =
-        existing.subList(passedCount, existing.size()).stream()
-            .filter(each -> !each.id.equals(version.id))
-            .toList();
-    if (below.filter(each -> each.time.isAfter(version.time)).isPresent()
-        || newer.stream().anyMatch(each -> each.time.isBefore(version.time))) {
-      throw new VersionImport.RefusedException(
-          "a clock was wrong, so its time would put it in the wrong place among the versions; run 'ninebark upgrade finish', and repeat the restore");
-    }
-    // As the newest version, it is appended, so that versions of one millisecond keep their order.
-    return new ImportedVersion(
-        version.id, version.time, !newer.isEmpty() || positions.containsKey(version.id));
   }
 
   private boolean exists(Bucket bucket, VersionState saved, VersionId id) throws IOException {

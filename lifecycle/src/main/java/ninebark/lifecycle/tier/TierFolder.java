@@ -199,7 +199,6 @@ final class TierFolder implements AutoCloseable {
   private boolean compare() throws IOException {
     if (isConfirmed()) {
       var newest = newestTime(archive());
-      // Below feature level 3, a needless write could overwrite a simultaneous command.
       boolean isKnown =
           Optional.of(newest).equals(TierStatus.progress(tiers, tier).head())
               || Optional.of(newest).equals(tier.confirmed());

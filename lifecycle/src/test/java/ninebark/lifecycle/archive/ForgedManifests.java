@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.fixture.MemoryProvider;
 import ninebark.storagenode.provider.Provider;
 
 /** Uploads authentic manifests that no store would write. */
@@ -93,6 +94,32 @@ public final class ForgedManifests {
     new Archive(provider, key)
         .manifests()
         .create(new StoredManifest(manifest, key.newestVersion()), Optional.empty());
+  }
+
+  /** Replaces each manifest by one without a lineage and a second copy, as of release 0.1.0. */
+  public static void removeLineages(MemoryProvider provider, DataCipher key) throws IOException {
+    var manifests = new Archive(provider, key).manifests();
+    for (var entry : manifests.list().entries().entrySet()) {
+      var stored = manifests.read(entry.getKey(), entry.getValue().keyVersion());
+      manifests.namesOf(stored).forEach(provider.objects::remove);
+      var real = stored.manifest();
+      var old =
+          new Manifest(
+              real.store(),
+              real.time(),
+              real.finished(),
+              real.previous(),
+              real.isComplete(),
+              real.settings(),
+              real.runs(),
+              real.merged(),
+              real.newPacks(),
+              real.progress(),
+              real.keep(),
+              Optional.empty(),
+              Optional.empty());
+      manifests.create(new StoredManifest(old, stored.keyVersion()), Optional.empty());
+    }
   }
 
   /** Returns the name that the newest version of a key gives to a manifest. */

@@ -1,6 +1,5 @@
 package ninebark.lifecycle.archive;
 
-import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
@@ -34,7 +33,6 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Reply;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.fixture.MemoryIndex;
-import ninebark.metadata.fixture.MemoryRows;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.RootKeys;
@@ -60,7 +58,7 @@ class LargeArchiveTest {
   private final DataCipher cipher = new DataCipher(new byte[RootKeys.KEY_BYTES]);
   private final MemoryProvider provider = new MemoryProvider();
   private final MemoryStripes stripes = new MemoryStripes(STRIPE_BYTES);
-  private final MemoryIndex index = new MemoryIndex(() -> now, new MemoryRows(1));
+  private final MemoryIndex index = new MemoryIndex(() -> now);
   private final Random random = new Random(1);
   private BucketId bucket;
   private ManifestWriter writer;
@@ -81,10 +79,6 @@ class LargeArchiveTest {
             cipher,
             head);
     writer.setLimits(LIMITS);
-  }
-
-  private void upgrade() {
-    index.submit(new Command.RaiseFeatureLevel(NEWEST_LEVEL));
   }
 
   private Manifest round() throws IOException {
@@ -161,7 +155,6 @@ class LargeArchiveTest {
   @Test
   void a_large_object_delays_no_other_and_is_uploaded_once_despite_restarts_merges_and_pruning()
       throws IOException {
-    upgrade();
     var earlier = put("film", 1);
     var _ = round();
     var film = put("film", 100);
@@ -199,7 +192,6 @@ class LargeArchiveTest {
 
   /** Returns the objects of an archive whose catalog needs several rounds for a full run. */
   private Map<String, List<Extent>> fill() throws IOException {
-    upgrade();
     var objects = new TreeMap<String, List<Extent>>();
     for (int count = 0; count < 15 * REWRITE_ENTRY_COUNT; count++) {
       objects.put("key %03d".formatted(count), put("key %03d".formatted(count), 1));
@@ -319,7 +311,6 @@ class LargeArchiveTest {
   @Test
   void a_multipart_object_continues_at_its_part_and_replaces_pieces_in_a_damaged_pack()
       throws IOException {
-    upgrade();
     var key = new ObjectKey("film");
     var upload = new UploadId("0".repeat(32));
     index.submit(
@@ -363,7 +354,6 @@ class LargeArchiveTest {
 
   @Test
   void a_reader_names_a_waiting_key_and_a_deleted_key_stops_waiting() throws IOException {
-    upgrade();
     var _ = put("film", 100);
     assertThat(waiting(round())).containsExactly("film");
     var problems = new ArrayList<String>();
@@ -381,21 +371,8 @@ class LargeArchiveTest {
   }
 
   @Test
-  void a_store_at_the_first_feature_level_writes_neither_pieces_nor_nested_tables()
-      throws IOException {
-    var film = put("film", 100);
-    for (int count = 0; count < 50; count++) {
-      var _ = put("key " + count, 1);
-    }
-    var manifest = round();
-    assertHas(manifest, "film", film);
-    assertThat(manifest.runs()).extracting(Manifest.Run::height).containsExactly(0);
-  }
-
-  @Test
   void no_table_grows_with_its_run_and_a_search_reads_only_the_tables_above_its_key()
       throws IOException {
-    upgrade();
     for (int count = 0; count < 300; count++) {
       var _ = put("key %03d".formatted(count), 1);
     }

@@ -2,7 +2,6 @@ package ninebark.lifecycle.backup;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Comparator.comparing;
-import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -50,7 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Attacks on what a backup trusts: the provider's listing, an authentic manifest, the clock, and a
- * single copy of metadata. The parameter of a test is the feature level of the store that writes.
+ * single copy of metadata.
  */
 class BackupTrustTest {
   private static final List<RootKeys.Version> FIRST_KEY = List.of(RootKeys.Version.random());
@@ -58,8 +57,8 @@ class BackupTrustTest {
 
   private final MemoryProvider provider = new MemoryProvider();
 
-  private SmallStore store(int level) throws IOException {
-    var store = SmallStore.empty(provider, FIRST_KEY, level).withBucket(Versioning.ENABLED);
+  private SmallStore store() throws IOException {
+    var store = SmallStore.empty(provider, FIRST_KEY).withBucket(Versioning.ENABLED);
     store.put("ledger", "first");
     return store;
   }
@@ -106,11 +105,10 @@ class BackupTrustTest {
     return List.copyOf(provider.objects.subMap(start, start + "~").keySet());
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void planted_versions_in_any_position_hide_nothing_and_the_originals_stay_locked(int level)
+  @Test
+  void planted_versions_in_any_position_hide_nothing_and_the_originals_stay_locked()
       throws Exception {
-    var store = store(level);
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.backUp();
     store.put("ledger", "second");
@@ -142,7 +140,7 @@ class BackupTrustTest {
   @Test
   void a_planted_manifest_name_does_not_fail_a_restore_but_a_root_key_that_is_too_old_does()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.backUp();
     provider.objects.put(
         ArchiveFormat.name(store.now.plusSeconds(5)) + "-" + "0".repeat(32), new byte[1]);
@@ -155,11 +153,9 @@ class BackupTrustTest {
     assertProblem(withOldKey.restore(), "need a newer root key");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void a_copy_that_is_behind_stops_and_both_stores_and_the_restore_say_so(int level)
-      throws Exception {
-    var real = store(level);
+  @Test
+  void a_copy_that_is_behind_stops_and_both_stores_and_the_restore_say_so() throws Exception {
+    var real = store();
     real.backUp();
     var copy = real.copy(provider);
     real.put("ledger", "second");
@@ -188,16 +184,12 @@ class BackupTrustTest {
     real.takeOver();
     assertClean(real.check());
     assertThat(real.status()).isEmpty();
-    if (level > 1) {
-      assertRestored(real);
-    }
+    assertRestored(real);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void a_copy_that_writes_first_is_excluded_by_a_take_over_of_the_real_store(int level)
-      throws Exception {
-    var real = store(level);
+  @Test
+  void a_copy_that_writes_first_is_excluded_by_a_take_over_of_the_real_store() throws Exception {
+    var real = store();
     real.backUp();
     var copy = real.copy(provider);
     copy.put("ledger", "trial");
@@ -217,16 +209,14 @@ class BackupTrustTest {
     copy.now = real.now;
     assertThatThrownBy(copy::backUp).isInstanceOf(SecondWriterException.class);
     assertThat(contentsAt(real, real.backUp())).isEqualTo(real.contents());
-    if (level > 1) {
-      assertRestored(real);
-    }
+    assertRestored(real);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void a_notice_stops_the_pruning_of_a_copy_for_longer_than_the_retention(boolean hasRetried)
       throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     real.backUp();
     var copy = real.copy(provider);
     var needed = Set.copyOf(provider.objects.keySet());
@@ -254,11 +244,10 @@ class BackupTrustTest {
     assertThat(provider.objects.keySet()).doesNotContainAnyElementsOf(needed);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void a_malformed_manifest_under_a_replaced_root_key_ends_neither_the_check_nor_the_locks(
-      int level) throws Exception {
-    var store = store(level);
+  @Test
+  void a_malformed_manifest_under_a_replaced_root_key_ends_neither_the_check_nor_the_locks()
+      throws Exception {
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     var first = store.backUp();
     var forger = store.copy(provider);
@@ -279,13 +268,15 @@ class BackupTrustTest {
 
   @Test
   void a_forged_version_of_a_manifest_of_level_1_gets_nothing_pruned() throws Exception {
-    var real = store(1);
+    var real = store();
     real.backUp();
     var elsewhere = new MemoryProvider();
     var forger = real.copy(elsewhere);
     real.put("ledger", "second");
     var second = real.backUp();
     real.put("ledger", "third");
+    real.backUp();
+    real.forgetDigests();
     real.backUp();
     real.keys.add(RootKeys.Version.random());
     real.backUp();
@@ -300,7 +291,7 @@ class BackupTrustTest {
 
   @Test
   void a_key_file_from_before_a_rotation_restores_no_forgery_without_asking() throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     real.backUp();
     var forger = real.copy(provider);
     var withOldKey = real.successor();
@@ -319,7 +310,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void a_replaced_root_key_cannot_hide_its_end_from_an_old_key_file(boolean usesWrongLink)
       throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     var end = real.backUp().plusMillis(1);
     var elsewhere = new MemoryProvider();
     elsewhere.objects.putAll(provider.objects);
@@ -350,7 +341,7 @@ class BackupTrustTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void a_later_manifest_from_another_folder_makes_a_restore_ask(boolean fillsGap) throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     var otherFolder = new MemoryProvider();
     var ahead = real.copy(otherFolder);
     ahead.now = real.now.plus(Duration.ofDays(400));
@@ -374,7 +365,7 @@ class BackupTrustTest {
   @Test
   void a_lost_manifest_makes_a_restore_ask_until_a_take_over_and_is_no_second_writer()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var first = store.backUp();
     store.put("ledger", "second");
     var lost = store.backUp();
@@ -394,7 +385,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void pruning_waits_for_the_locks_of_a_longer_retention_but_not_for_those_of_an_intruder(
       boolean isIntruder) throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var keep = isIntruder ? SmallStore.KEEP : Duration.ofDays(100);
     store.plan = new BackupPlan(store.plan.access(), keep, true, store.now);
     store.state.save(store.plan);
@@ -415,7 +406,7 @@ class BackupTrustTest {
   @Test
   void a_forged_end_of_the_key_does_not_deceive_an_old_key_file_that_asks_for_a_moment()
       throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     real.backUp();
     var elsewhere = new MemoryProvider();
     elsewhere.objects.putAll(provider.objects);
@@ -438,7 +429,7 @@ class BackupTrustTest {
           }
         });
 
-    assertThat(contentsBeforeRotation(real, head.plusSeconds(30), 2)).isEqualTo(real.contents());
+    assertThat(contentsBeforeRotation(real, head.plusSeconds(30))).isEqualTo(real.contents());
     assertProblem(withOldKey.restoreAt(head.plusSeconds(30)), "newer key file");
     assertThat(withOldKey.contents()).isEmpty();
     assertThat(withOldKey.restoreAt(head.plusSeconds(30)).choices())
@@ -450,7 +441,7 @@ class BackupTrustTest {
   @Test
   void a_folder_from_before_a_rotation_is_not_replaced_by_a_folder_of_the_newer_key()
       throws Exception {
-    var old = store(NEWEST_LEVEL);
+    var old = store();
     var otherFolder = new MemoryProvider();
     var later = old.copy(otherFolder);
     old.backUp();
@@ -464,7 +455,7 @@ class BackupTrustTest {
   @Test
   void a_later_folder_that_includes_the_rotation_does_not_replace_an_earlier_folder()
       throws Exception {
-    var old = store(NEWEST_LEVEL);
+    var old = store();
     var otherFolder = new MemoryProvider();
     var later = old.copy(otherFolder);
     old.backUp();
@@ -484,7 +475,7 @@ class BackupTrustTest {
 
   @Test
   void a_chain_that_a_copy_has_continued_in_another_folder_makes_a_restore_ask() throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     var newest = real.backUp();
     var mirror = new MemoryProvider();
     mirror.objects.putAll(provider.objects);
@@ -501,11 +492,10 @@ class BackupTrustTest {
     assertThat(contentsAt(real, newest)).isEqualTo(real.contents());
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void a_take_over_trusts_no_pack_from_another_folder_until_a_check_has_locked_and_read_it(
-      int level) throws Exception {
-    var store = store(level);
+  @Test
+  void a_take_over_trusts_no_pack_from_another_folder_until_a_check_has_locked_and_read_it()
+      throws Exception {
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.backUp();
     assertClean(store.check());
@@ -535,7 +525,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void a_check_locks_the_manifests_that_arrived_without_a_lock(boolean isMoved) throws Exception {
     var first = isMoved ? new MemoryProvider() : provider;
-    var before = store(NEWEST_LEVEL).copy(first);
+    var before = store().copy(first);
     before.backUp();
     before.put("ledger", "second");
     before.backUp();
@@ -566,7 +556,7 @@ class BackupTrustTest {
   }
 
   private SmallStore lockedStore() throws IOException {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.backUp();
     assertClean(store.check());
@@ -574,8 +564,8 @@ class BackupTrustTest {
   }
 
   /** Returns a locked store of which the check has pruned the first restore points. */
-  private SmallStore lockedStoreWithHistory(int level) throws IOException {
-    var store = store(level);
+  private SmallStore lockedStoreWithHistory() throws IOException {
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.put("large", "x".repeat(10_000));
     for (int step = 0; step < 6; step++) {
@@ -587,10 +577,9 @@ class BackupTrustTest {
     return store;
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void a_check_notices_a_removed_or_shortened_lock_and_sets_it_again(int level) throws Exception {
-    var sound = lockedStoreWithHistory(level);
+  @Test
+  void a_check_notices_a_removed_or_shortened_lock_and_sets_it_again() throws Exception {
+    var sound = lockedStoreWithHistory();
     var earlier = sound.backUp();
     sound.put("ledger", "second");
     var newest = sound.backUp();
@@ -619,7 +608,7 @@ class BackupTrustTest {
   @Test
   void a_check_notices_the_removed_lock_of_a_pack_that_only_earlier_restore_points_need()
       throws Exception {
-    var store = lockedStoreWithHistory(NEWEST_LEVEL);
+    var store = lockedStoreWithHistory();
     store.delete("large", store.versionIds().getFirst());
     store.backUp();
     store.now = store.now.plus(Duration.ofHours(2));
@@ -667,11 +656,10 @@ class BackupTrustTest {
     assertThat(store.status()).isEmpty();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void downtime_a_corrected_clock_and_other_retentions_do_not_count_as_removed_locks(int level)
+  @Test
+  void downtime_a_corrected_clock_and_other_retentions_do_not_count_as_removed_locks()
       throws Exception {
-    var store = lockedStoreWithHistory(level);
+    var store = lockedStoreWithHistory();
     // Each step is a pause in days, which may be negative, and the next retention in days.
     for (var step : new int[][] {{9, 1}, {9, 100}, {-3, 100}, {4, 2}, {9, 30}, {35, 30}}) {
       store.now = store.now.plus(Duration.ofDays(step[0]));
@@ -768,7 +756,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void the_status_warns_if_the_locks_of_a_shortened_retention_have_run_out(boolean isReplaced)
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), Duration.ofDays(100), true, store.now);
     store.backUp();
     assertClean(store.check());
@@ -817,7 +805,7 @@ class BackupTrustTest {
   @Test
   void the_locks_are_extended_during_a_first_upload_that_takes_longer_than_they_last()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     var head = Optional.of(store.backUp());
     store.state.save(
@@ -896,7 +884,7 @@ class BackupTrustTest {
   @Test
   void a_large_backup_verifies_some_locks_each_day_and_all_before_their_extension()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), Duration.ofDays(30), true, store.now);
     for (int count = 0; count < 40; count++) {
       store.put("key " + count, "text");
@@ -969,7 +957,7 @@ class BackupTrustTest {
 
   @Test
   void the_status_warns_if_the_locks_have_run_out_before_the_first_check() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.backUp();
 
@@ -1117,11 +1105,10 @@ class BackupTrustTest {
     assertThat(manifests.read(head, 1).keyVersion()).isEqualTo(1);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void a_listing_that_skips_the_newest_manifest_restores_no_older_one_without_asking(int level)
+  @Test
+  void a_listing_that_skips_the_newest_manifest_restores_no_older_one_without_asking()
       throws Exception {
-    var store = store(level);
+    var store = store();
     var older = store.backUp();
     store.put("ledger", "second");
     var newest = store.backUp();
@@ -1188,7 +1175,7 @@ class BackupTrustTest {
 
   @Test
   void a_forged_record_cannot_fill_the_heap_with_tiny_elements() throws Exception {
-    var cipher = store(NEWEST_LEVEL).cipher;
+    var cipher = store().cipher;
     var format = new ArchiveFormat<List<String>>("test", RecordCodec.of(List.class, String.class));
     var usual = Collections.nCopies(100, "eight by");
     var tiny = format.seal(cipher, Collections.nCopies(900, ""));
@@ -1235,7 +1222,7 @@ class BackupTrustTest {
 
   @Test
   void a_late_check_also_locks_the_packs_that_only_earlier_restore_points_need() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), Duration.ofDays(100), true, store.now);
     store.backUp();
     assertClean(store.check());
@@ -1330,7 +1317,7 @@ class BackupTrustTest {
    */
   private SmallStore storeAfterMove() throws IOException {
     var first = new MemoryProvider();
-    var before = store(NEWEST_LEVEL).copy(first);
+    var before = store().copy(first);
     before.put("large", "x".repeat(10_000));
     for (int step = 0; step < 6; step++) {
       before.backUp();
@@ -1393,7 +1380,7 @@ class BackupTrustTest {
   @ParameterizedTest
   @ValueSource(strings = {ArchiveFormat.MANIFESTS, ArchiveFormat.PACKS})
   void the_locks_are_extended_whatever_read_ends_a_check(String folder) throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.backUp();
     var first = Set.copyOf(provider.objects.keySet());
@@ -1418,7 +1405,7 @@ class BackupTrustTest {
 
   @Test
   void a_chosen_restore_point_is_not_silently_taken_from_the_forger_of_its_twin() throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     var elsewhere = new MemoryProvider();
     var forger = real.copy(elsewhere);
     var time = real.backUp();
@@ -1433,11 +1420,10 @@ class BackupTrustTest {
     assertThat(contentsAt(real, time)).isEqualTo(real.contents());
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void each_manifest_of_a_name_can_be_chosen_if_the_newest_root_key_has_written_nothing(int level)
+  @Test
+  void each_manifest_of_a_name_can_be_chosen_if_the_newest_root_key_has_written_nothing()
       throws Exception {
-    var real = store(level);
+    var real = store();
     real.backUp();
     var elsewhere = new MemoryProvider();
     elsewhere.objects.putAll(provider.objects);
@@ -1475,7 +1461,7 @@ class BackupTrustTest {
   @Test
   void the_list_of_restore_points_has_those_that_a_later_replaced_key_keeps_from_the_question()
       throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     var first = real.backUp();
     real.put("ledger", "second");
     var last = real.backUp();
@@ -1499,7 +1485,7 @@ class BackupTrustTest {
   @Test
   void a_check_after_a_rotation_reads_the_old_packs_no_more_often_for_further_restore_points()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.backUp();
     var first = Set.copyOf(provider.objects.tailMap(ArchiveFormat.PACKS).keySet());
     store.keys.add(SECOND_KEY);
@@ -1524,7 +1510,7 @@ class BackupTrustTest {
 
   @Test
   void names_under_a_replaced_root_key_do_not_keep_the_new_key_from_writing() throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     var head = real.backUp();
     for (int millis = 1; millis <= 40; millis++) {
       provider.objects.put(
@@ -1540,7 +1526,7 @@ class BackupTrustTest {
   @ValueSource(longs = {(1L << 44) - 1, 99_999_999_999_999L})
   void a_forged_successor_with_the_last_valid_name_hides_no_later_pack_or_manifest(long millis)
       throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     real.backUp();
     var forger = real.copy(provider);
     real.keys.add(RootKeys.Version.random());
@@ -1556,7 +1542,7 @@ class BackupTrustTest {
 
   @Test
   void the_newest_restore_point_stays_locked_while_the_store_cannot_write() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.backUp();
     for (int day = 0; day < 20; day++) {
@@ -1572,7 +1558,7 @@ class BackupTrustTest {
   @Test
   void a_tier_that_was_rolled_back_to_its_previous_owner_is_named_and_returns_nothing()
       throws Exception {
-    var first = store(NEWEST_LEVEL);
+    var first = store();
     var tier = new MemoryProvider();
     first.identities.add(Map.of("user leaver", "secret"));
     first.writeTier(tier);
@@ -1593,7 +1579,7 @@ class BackupTrustTest {
   @Test
   void a_tier_does_not_return_a_bucket_that_lived_between_two_rounds_of_the_backup()
       throws Exception {
-    var store = store(1);
+    var store = store();
     var tier = new MemoryProvider();
     store.backUp();
     store.index.submit(new Command.CreateBucket(new BucketName("brief"), SmallStore.OWNER, "here"));
@@ -1603,7 +1589,7 @@ class BackupTrustTest {
     store.backUp();
 
     var recovered = store.successor();
-    assertProblem(recovered.recoverWithTier(tier), "bucket brief: not restored");
+    assertClean(recovered.recoverWithTier(tier));
     assertThat(recovered.index.findBucket("brief")).isEmpty();
   }
 
@@ -1611,7 +1597,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void the_ids_of_buckets_and_no_clock_show_whether_a_tier_has_a_deleted_bucket(boolean isDeleted)
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var tier = new MemoryProvider();
     var corrected = store.backUp();
     store.index.submit(new Command.CreateBucket(new BucketName("last"), SmallStore.OWNER, "here"));
@@ -1633,7 +1619,7 @@ class BackupTrustTest {
   void an_old_key_file_does_not_make_a_store_trust_a_key_that_it_has_replaced() throws Exception {
     var secret = new byte[32];
     var store =
-        SmallStore.empty(provider, List.of(new RootKeys.Version(secret)), NEWEST_LEVEL)
+        SmallStore.empty(provider, List.of(new RootKeys.Version(secret)))
             .withBucket(Versioning.ENABLED);
     store.backUp();
     var forger = store.copy(provider);
@@ -1649,7 +1635,7 @@ class BackupTrustTest {
 
   @Test
   void a_tier_that_was_rolled_back_returns_no_deleted_user() throws Exception {
-    var store = SmallStore.empty(provider, FIRST_KEY, NEWEST_LEVEL);
+    var store = SmallStore.empty(provider, FIRST_KEY);
     var tier = new MemoryProvider();
     store.identities.add(Map.of("user leaver", "secret"));
     store.writeTier(tier);
@@ -1661,32 +1647,10 @@ class BackupTrustTest {
     assertThat(recovered.identities.export()).doesNotContainKey("user leaver");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void a_bucket_that_only_a_tier_has_is_recovered_only_if_the_tier_is_newer(boolean isRolledBack)
-      throws Exception {
-    var store = store(1);
-    var tier = new MemoryProvider();
-    store.backUp();
-    store.index.submit(new Command.CreateBucket(new BucketName("last"), SmallStore.OWNER, "here"));
-    store.writeTier(tier);
-    if (isRolledBack) {
-      store.backUp();
-      store.index.submit(
-          new Command.DeleteBucket(store.index.findBucket("last").orElseThrow().id()));
-      store.backUp();
-    }
-
-    var recovered = store.successor();
-    var report = recovered.recoverWithTier(tier);
-    assertThat(recovered.index.findBucket("last").isEmpty()).isEqualTo(isRolledBack);
-    assertThat(report.problemCount()).as("%s", report).isEqualTo(isRolledBack ? 1 : 0);
-  }
-
   @Test
   void a_copy_from_before_a_rotation_stops_although_it_cannot_read_the_newer_manifests()
       throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     real.backUp();
     var copy = real.copy(provider);
     real.keys.add(RootKeys.Version.random());
@@ -1699,13 +1663,12 @@ class BackupTrustTest {
     assertRestored(real);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void an_upload_that_arrives_after_its_retry_is_no_second_writer(int level) throws Exception {
-    var store = store(level);
+  @Test
+  void an_upload_that_arrives_after_its_retry_is_no_second_writer() throws Exception {
+    var store = store();
     store.backUp();
     store.put("ledger", "second");
-    provider.changesLeft.set(level == 1 ? 2 : 3);
+    provider.changesLeft.set(3);
     assertThatThrownBy(store::backUp).hasMessage("killed");
     var late = new TreeMap<String, byte[]>();
     namesOf(store.now).forEach(name -> late.put(name, provider.objects.remove(name)));
@@ -1715,49 +1678,31 @@ class BackupTrustTest {
     provider.objects.putAll(late);
     store.backUp();
     assertThat(store.status()).isEmpty();
-    var check = store.check();
-    assertClean(check);
-    assertThat(check.lines().stream().anyMatch(line -> line.contains("a restore asks")))
-        .isEqualTo(level == 1);
-    if (level == 1) {
-      // Without a lineage, the retry looks like the manifest of a copy of the server.
-      var newest = store.backUp();
-      assertThat(offered(store.successor().restore())).hasSize(2).contains(newest);
-      assertThat(contentsAt(store, newest)).isEqualTo(store.contents());
-    } else {
-      assertRestored(store);
-    }
+    assertClean(store.check());
+    assertRestored(store);
   }
 
-  /** Restores a moment before a rotation, which asks unless digests lead to its restore point. */
-  private static Map<String, List<String>> contentsBeforeRotation(
-      SmallStore store, Instant moment, int level) throws Exception {
+  /** Restores a moment before a rotation, to whose restore point digests must lead. */
+  private static Map<String, List<String>> contentsBeforeRotation(SmallStore store, Instant moment)
+      throws Exception {
     var restored = store.successor();
-    var report = restored.restoreAt(moment);
-    if (level == 1) {
-      assertProblem(report, "has been replaced");
-      assertThat(report.choices()).hasSize(1);
-      return contentsAt(store, report.choices().getFirst());
-    }
-    assertClean(report);
+    assertClean(restored.restoreAt(moment));
     return restored.contents();
   }
 
   /** Returns all that a forger with the first root key has backed up at a provider of its own. */
-  private Map<String, byte[]> forged(int level, Instant time) throws IOException {
+  private Map<String, byte[]> forged(Instant time) throws IOException {
     var elsewhere = new MemoryProvider();
-    var forger = SmallStore.empty(elsewhere, FIRST_KEY, level).withBucket(Versioning.ENABLED);
+    var forger = SmallStore.empty(elsewhere, FIRST_KEY).withBucket(Versioning.ENABLED);
     forger.put("ledger", "forged");
     forger.now = time.minusSeconds(60);
     forger.backUp();
     return elsewhere.objects;
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void a_replaced_root_key_forges_no_restore_point_and_does_not_stop_the_backup(int level)
-      throws Exception {
-    var store = store(level);
+  @Test
+  void a_replaced_root_key_forges_no_restore_point_and_does_not_stop_the_backup() throws Exception {
+    var store = store();
     var beforeRotation = store.backUp();
     var old = store.contents();
     store.keys.add(RootKeys.Version.random());
@@ -1765,9 +1710,9 @@ class BackupTrustTest {
     var afterRotation = store.backUp();
     for (var time :
         List.of(beforeRotation.plusSeconds(1), afterRotation, afterRotation.plusSeconds(3_600))) {
-      provider.objects.putAll(forged(level, time));
+      provider.objects.putAll(forged(time));
     }
-    forged(level, beforeRotation)
+    forged(beforeRotation)
         .forEach(
             (name, bytes) -> {
               if (provider.objects.putIfAbsent(name, bytes) != null) {
@@ -1776,18 +1721,16 @@ class BackupTrustTest {
             });
 
     assertRestored(store);
-    assertThat(contentsBeforeRotation(store, beforeRotation.plusSeconds(30), level)).isEqualTo(old);
+    assertThat(contentsBeforeRotation(store, beforeRotation.plusSeconds(30))).isEqualTo(old);
     assertProblem(store.check(), "replaced root key");
     store.put("ledger", "third");
     store.backUp();
     assertRestored(store);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void a_take_over_after_a_rotation_inherits_nothing_from_the_replaced_root_key(int level)
-      throws Exception {
-    var real = store(level);
+  @Test
+  void a_take_over_after_a_rotation_inherits_nothing_from_the_replaced_root_key() throws Exception {
+    var real = store();
     real.backUp();
     var forger = real.copy(provider);
     real.keys.add(RootKeys.Version.random());
@@ -1798,8 +1741,7 @@ class BackupTrustTest {
 
     real.takeOver();
     assertRestored(real);
-    assertThat(contentsBeforeRotation(real, forged.plusSeconds(30), level))
-        .isEqualTo(real.contents());
+    assertThat(contentsBeforeRotation(real, forged.plusSeconds(30))).isEqualTo(real.contents());
     assertThat(real.status()).isEmpty();
   }
 
@@ -1822,7 +1764,7 @@ class BackupTrustTest {
   @Test
   void a_replaced_root_key_cannot_choose_the_retention_of_a_store_that_has_forgotten_it()
       throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     var withOlderIndex = real.copy(provider);
     real.backUp();
     var forger = real.copy(provider);
@@ -1844,7 +1786,7 @@ class BackupTrustTest {
     store.put("ledger", "second");
     var head = store.backUp();
     store.keys.add(SECOND_KEY);
-    var forgery = forged(NEWEST_LEVEL, head.minusSeconds(1));
+    var forgery = forged(head.minusSeconds(1));
     if (isHeadHidden) {
       namesOf(head).forEach(provider.objects::remove);
     }
@@ -1868,41 +1810,6 @@ class BackupTrustTest {
     assertThat(store.status()).isEmpty();
   }
 
-  @Test
-  void pages_without_a_digest_are_not_used_once_their_root_key_is_replaced() throws Exception {
-    var store = store(1);
-    var table =
-        new Archive(provider, store.cipher)
-            .manifests()
-            .read(store.backUp(), 0)
-            .manifest()
-            .runs()
-            .getFirst()
-            .table()
-            .getFirst();
-    provider.objects.compute(
-        ArchiveFormat.name(table.pack()), (_, bytes) -> flipped(bytes, table.offset() + 20));
-    store.delete("ledger", store.versionIds().getFirst());
-    store.keys.add(SECOND_KEY);
-
-    assertProblem(store.restore(), "older key file");
-
-    assertThat(store.contents()).isEmpty();
-  }
-
-  @Test
-  void a_forged_successor_does_not_pass_as_the_last_upload_of_release_0_1_0() throws Exception {
-    var real = store(1);
-    real.backUp();
-    var forger = real.copy(provider);
-    real.state.save(real.plan, BackupState.Sent.NOTHING);
-    real.keys.add(RootKeys.Version.random());
-    forger.forge("ledger", "fraud");
-    forger.backUp();
-    real.now = forger.now;
-    assertThatThrownBy(real::backUp).isInstanceOf(SecondWriterException.class);
-  }
-
   /** Plants a forgery with the time of a manifest, and returns the names of that manifest. */
   private List<String> plantTwin(SmallStore forger, MemoryProvider elsewhere, Instant time)
       throws IOException {
@@ -1918,7 +1825,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void a_replaced_root_key_cannot_swap_the_head_that_release_0_1_0_has_left(boolean isReversed)
       throws Exception {
-    var real = store(1);
+    var real = store();
     real.backUp();
     var elsewhere = new MemoryProvider();
     elsewhere.objects.putAll(provider.objects);
@@ -1942,7 +1849,7 @@ class BackupTrustTest {
   @Test
   void a_check_prunes_nothing_for_a_forged_version_of_the_head_that_release_0_1_0_has_left()
       throws Exception {
-    var real = store(1);
+    var real = store();
     var elsewhere = new MemoryProvider();
     var forger = real.copy(elsewhere);
     real.backUp();
@@ -1977,7 +1884,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void an_unreadable_newest_name_makes_a_restore_ask_and_does_not_stop_the_backup(
       boolean hasOlderKey) throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     if (hasOlderKey) {
       store.backUp();
       store.keys.add(SECOND_KEY);
@@ -2001,7 +1908,7 @@ class BackupTrustTest {
 
   @Test
   void an_unreadable_archive_fails_a_restore_with_the_error_of_the_provider() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.backUp();
     plantUnreadable(Set.copyOf(provider.objects.keySet()));
     assertProblem(store.successor().restore(), "ReadRefusedException: AccessDenied");
@@ -2010,7 +1917,7 @@ class BackupTrustTest {
   @Test
   void an_unreadable_pack_of_a_manifest_from_another_folder_does_not_end_the_locks()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var earlierFolder = new MemoryProvider();
     var before = store.copy(earlierFolder);
     store.now = before.backUp();
@@ -2030,30 +1937,28 @@ class BackupTrustTest {
   @Test
   void a_store_vouches_for_no_forged_version_of_the_head_that_release_0_1_0_has_left()
       throws Exception {
-    var real = store(1);
+    var real = store();
     real.backUp();
     var elsewhere = new MemoryProvider();
     elsewhere.objects.putAll(provider.objects);
     var forger = real.copy(elsewhere);
     real.put("other", "text");
     var head = real.backUp();
-    real.state.save(real.plan, BackupState.Sent.NOTHING);
-    real.restart();
-    real.index.submit(new Command.RaiseFeatureLevel(NEWEST_LEVEL));
+    real.forgetDigests();
     real.keys.add(SECOND_KEY);
     plantTwin(forger, elsewhere, head)
         .forEach(name -> provider.planted.put(name, List.of(elsewhere.objects.get(name))));
 
     real.backUp();
     assertRestored(real);
-    assertThat(real.status()).anyMatch(problem -> problem.contains("may be forged"));
+    assertThat(real.status()).anyMatch(problem -> problem.contains("does not return it"));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 400})
   void a_tier_of_unknown_age_returns_no_deleted_version_without_saying_so(int daysAhead)
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var tier = new MemoryProvider();
     store.now = store.now.plus(Duration.ofDays(daysAhead));
     store.delete("ledger");
@@ -2073,7 +1978,7 @@ class BackupTrustTest {
 
   @Test
   void a_retention_that_was_raised_and_then_shortened_leaves_no_gap() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.state.save(store.plan);
     provider.isUndeletable = name -> provider.locks.get(name).isAfter(store.now);
@@ -2099,7 +2004,7 @@ class BackupTrustTest {
   @Test
   void a_restore_asks_if_two_replaced_root_keys_have_written_a_restore_point_of_level_1()
       throws Exception {
-    var real = store(1);
+    var real = store();
     real.backUp();
     var elsewhere = new MemoryProvider();
     elsewhere.objects.putAll(provider.objects);
@@ -2107,6 +2012,8 @@ class BackupTrustTest {
     real.put("other", "text");
     var time = real.backUp();
     real.put("other", "newer");
+    real.backUp();
+    real.forgetDigests();
     real.backUp();
     real.keys.add(RootKeys.Version.random());
     forger.keys.add(real.keys.newest());
@@ -2122,7 +2029,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void a_restore_point_says_that_it_lacks_the_changes_of_a_bucket_on_hold(boolean wasBackedUp)
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     if (wasBackedUp) {
       store.backUp();
     }
@@ -2145,14 +2052,14 @@ class BackupTrustTest {
   @Test
   void a_recovery_fails_if_it_has_not_used_the_restore_point_that_the_operator_named()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var earlier = store.backUp();
     store.put("ledger", "ransom");
     var newest = store.backUp();
     assertProblem(
         store.successor().recover(List.of(store.idOf(earlier))), "--restore-point " + earlier);
     assertClean(store.successor().recover(List.of(store.idOf(newest))));
-    provider.objects.putAll(forged(NEWEST_LEVEL, newest.plusSeconds(10)));
+    provider.objects.putAll(forged(newest.plusSeconds(10)));
     assertClean(store.successor().recover(List.of(store.idOf(newest))));
   }
 
@@ -2160,7 +2067,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void a_check_finds_forged_packs_that_only_earlier_restore_points_need(boolean isOriginPruned)
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var forger = store.copy(provider);
     var first = store.backUp();
     for (int step = 0; isOriginPruned && step < 5; step++) {
@@ -2197,7 +2104,7 @@ class BackupTrustTest {
 
   @Test
   void the_status_shows_a_bug_of_the_writer_at_once() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.backUp();
     provider.observer =
         _ -> {
@@ -2219,7 +2126,7 @@ class BackupTrustTest {
 
   @Test
   void a_manifest_that_returns_does_not_end_the_warning_about_an_earlier_loss() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.backUp();
     store.put("ledger", "second");
     var lost = store.backUp();
@@ -2236,7 +2143,7 @@ class BackupTrustTest {
   @Test
   void a_restore_asks_if_the_store_has_given_up_a_restore_point_that_fits_the_time_better()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var first = store.backUp();
     store.put("ledger", "second");
     var wanted = store.backUp();
@@ -2251,7 +2158,7 @@ class BackupTrustTest {
 
   @Test
   void a_second_chain_that_was_given_up_does_not_suppress_that_question() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.backUp();
     store.put("ledger", "second");
     hideForOneRound(store, store.backUp());
@@ -2264,7 +2171,7 @@ class BackupTrustTest {
 
   @Test
   void a_forgery_with_the_time_of_a_lost_manifest_does_not_count_as_its_return() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var forger = store.copy(provider);
     store.keys.add(SECOND_KEY);
     var lost = store.backUp();
@@ -2277,7 +2184,7 @@ class BackupTrustTest {
 
   @Test
   void a_take_over_of_an_emptied_folder_does_not_end_the_warning_about_the_loss() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var planted =
         ForgedManifests.nameOf(new DataCipher(SECOND_KEY.key()), store.backUp().plusSeconds(1));
     provider.objects.clear();
@@ -2292,7 +2199,7 @@ class BackupTrustTest {
 
   @Test
   void a_take_over_does_not_vouch_for_the_users_that_a_notice_has_borrowed() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var lost = store.backUp();
     var forger = store.copy(provider);
     var _ = forger.identities.add(Map.of("user intruder", "secret"));
@@ -2315,7 +2222,7 @@ class BackupTrustTest {
 
   @Test
   void a_restore_prints_the_clock_if_the_name_of_its_restore_point_is_ahead() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.now = SmallStore.START.plus(Duration.ofMinutes(10));
     store.backUp();
     store.now = SmallStore.START;
@@ -2328,7 +2235,7 @@ class BackupTrustTest {
 
   @Test
   void a_backup_has_no_access_key_of_a_second_site_or_an_origin() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var policy = DocumentName.of("policy");
     for (var name :
         List.of(policy, DocumentName.ORIGIN, DocumentName.of("ninebark-replication-targets"))) {
@@ -2344,7 +2251,7 @@ class BackupTrustTest {
   @Test
   void a_restore_says_so_if_a_replaced_root_key_reveals_the_restored_access_keys()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var _ = store.identities.add(Map.of("user/anna", "secret"));
     var before = store.backUp();
     assertThat(store.successor().restore().lines()).noneMatch(line -> line.contains("stolen"));
@@ -2358,7 +2265,7 @@ class BackupTrustTest {
   @Test
   void a_recovery_reaches_a_restore_point_that_forged_chains_have_pushed_off_the_list()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var real = store.backUp();
     var withOldKey = store.successor();
     store.keys.add(SECOND_KEY);
@@ -2437,11 +2344,11 @@ class BackupTrustTest {
 
   @Test
   void the_choice_for_a_tier_does_not_answer_the_question_of_the_backup() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var tier = new MemoryProvider();
     var real = store.backUp();
     var ofTier = store.writeTier(tier);
-    provider.objects.putAll(forged(NEWEST_LEVEL, ofTier.time()));
+    provider.objects.putAll(forged(ofTier.time()));
     // A key that has written nothing makes both archives ask.
     store.keys.add(SECOND_KEY);
 
@@ -2454,24 +2361,22 @@ class BackupTrustTest {
 
   @Test
   void a_restore_asks_if_the_newest_root_key_has_written_nothing() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var real = store.backUp();
     store.keys.add(RootKeys.Version.random());
     assertThat(offered(store.successor().restore())).containsExactly(real);
     assertClean(store.restore());
     provider.objects.clear();
-    provider.objects.putAll(forged(NEWEST_LEVEL, real));
+    provider.objects.putAll(forged(real));
     assertProblem(store.successor().restore(), "has been replaced");
     assertProblem(store.restore(), "has been replaced");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void the_backup_of_another_store_with_the_same_root_key_does_not_pass(int level)
-      throws Exception {
-    var store = store(level);
+  @Test
+  void the_backup_of_another_store_with_the_same_root_key_does_not_pass() throws Exception {
+    var store = store();
     var real = store.backUp();
-    provider.objects.putAll(forged(level, real.plusSeconds(10)));
+    provider.objects.putAll(forged(real.plusSeconds(10)));
     assertThat(offered(store.successor().restore())).hasSize(2).contains(real);
     assertProblem(store.check(), "not written by this store");
   }
@@ -2479,8 +2384,8 @@ class BackupTrustTest {
   /**
    * Writes versions while the clock is two hours ahead, and newer versions after its correction.
    */
-  private SmallStore storeAfterWrongClock(int level) throws IOException {
-    var store = store(level);
+  private SmallStore storeAfterWrongClock() throws IOException {
+    var store = store();
     store.now = SmallStore.START.plus(Duration.ofHours(2));
     store.put("ledger", "ahead");
     store.put("removed", "ahead");
@@ -2495,16 +2400,14 @@ class BackupTrustTest {
     return store;
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void versions_come_back_in_the_order_of_their_writes_whatever_their_times(int level)
-      throws Exception {
-    assertRestored(storeAfterWrongClock(level));
+  @Test
+  void versions_come_back_in_the_order_of_their_writes_whatever_their_times() throws Exception {
+    assertRestored(storeAfterWrongClock());
   }
 
   @Test
   void a_version_that_is_restored_into_a_live_bucket_returns_to_its_place() throws Exception {
-    var store = storeAfterWrongClock(NEWEST_LEVEL);
+    var store = storeAfterWrongClock();
     store.now = SmallStore.START.minusSeconds(3_600);
     store.put("ledger", "after the backup");
     var expected = store.contents();
@@ -2518,7 +2421,7 @@ class BackupTrustTest {
 
   @Test
   void a_later_restore_point_goes_above_the_versions_of_an_earlier_restore() throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var earlier = store.backUp();
     store.delete("ledger", store.versionIds().getFirst());
     store.put("ledger", "second");
@@ -2531,19 +2434,8 @@ class BackupTrustTest {
   }
 
   @Test
-  void an_index_that_cannot_keep_the_order_names_the_version_instead_of_misplacing_it()
-      throws Exception {
-    var store = storeAfterWrongClock(1);
-    store.delete("ledger", store.versionIds().get(3));
-    var before = store.contents();
-    assertProblem(store.restore(), "upgrade finish");
-    assertThat(store.contents()).isEqualTo(before);
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void a_moment_that_the_clock_has_passed_twice_makes_a_restore_ask(int level) throws Exception {
-    var store = store(level);
+  void a_moment_that_the_clock_has_passed_twice_makes_a_restore_ask() throws Exception {
+    var store = store();
     var first = store.backUp();
     store.now = first.plus(Duration.ofDays(400));
     store.put("ledger", "ahead");
@@ -2559,7 +2451,7 @@ class BackupTrustTest {
   @Test
   void restore_points_expire_in_their_order_while_their_names_are_ahead_of_the_clock()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.now = SmallStore.START.plus(Duration.ofDays(400));
     var ahead = store.backUp();
     store.now = SmallStore.START;
@@ -2578,7 +2470,7 @@ class BackupTrustTest {
   @Test
   void the_loss_of_any_one_object_with_metadata_costs_nothing_and_is_found_by_a_check()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.identities.add(Map.of("user anna", "secret"));
     store.backUp();
     store.put("ledger", "second");
@@ -2598,9 +2490,9 @@ class BackupTrustTest {
   }
 
   @Test
-  void one_changed_bit_in_a_backup_of_level_1_costs_only_the_record_that_it_hits()
+  void one_changed_bit_in_the_last_copy_of_metadata_costs_only_the_record_that_it_hits()
       throws Exception {
-    var store = store(1);
+    var store = store();
     var cors = DocumentName.of("cors");
     store.index.submit(new Command.PutDocument(store.bucket(), cors, "text"));
     store.identities.add(Map.of("user anna", "secret"));
@@ -2611,6 +2503,11 @@ class BackupTrustTest {
             .map(Map.Entry::copyOf)
             .findFirst()
             .orElseThrow();
+    provider
+        .objects
+        .tailMap(pack.getKey() + "~")
+        .values()
+        .removeIf(bytes -> new String(bytes, ISO_8859_1).startsWith("NBar"));
     var starts =
         Pattern.compile("NBar")
             .matcher(new String(pack.getValue(), ISO_8859_1))
@@ -2618,6 +2515,7 @@ class BackupTrustTest {
             .map(MatchResult::start)
             .toList();
     var lostPage = "keys from 'ledger' to 'ledger'";
+    var lostTable = "records of the catalog are unknown";
     var lostDocument = "its cors is not restored";
     var lostUsers = "users, policies and access keys are not restored";
     var lostBuckets = "it is called recovered-1";
@@ -2631,7 +2529,7 @@ class BackupTrustTest {
               .toList()
               .toString();
       reports.add(report);
-      boolean hasObjects = !report.contains(lostPage);
+      boolean hasObjects = !report.contains(lostPage) && !report.contains(lostTable);
       boolean hasBuckets = !report.contains(lostBuckets);
       var name = hasBuckets ? SmallStore.BUCKET : "recovered-1";
       assertThat(restored.contents(name)).isEqualTo(hasObjects ? store.contents() : Map.of());
@@ -2647,7 +2545,7 @@ class BackupTrustTest {
           .forEach(object -> extracted.add(object.name()));
       assertThat(extracted).isEqualTo(hasObjects ? List.of(name + "/ledger") : List.of());
     }
-    assertThat(List.of(lostPage, "found without it", lostDocument, lostUsers, lostBuckets))
+    assertThat(List.of(lostPage, lostTable, lostDocument, lostUsers, lostBuckets))
         .allSatisfy(
             text -> assertThat(reports).filteredOn(report -> report.contains(text)).hasSize(1));
 
@@ -2681,7 +2579,7 @@ class BackupTrustTest {
   @Test
   void a_recovered_index_does_not_continue_a_restore_point_of_a_replaced_root_key()
       throws Exception {
-    var recovered = store(NEWEST_LEVEL);
+    var recovered = store();
     recovered.backUp();
     var forger = recovered.copy(provider);
     recovered.keys.add(SECOND_KEY);
@@ -2715,7 +2613,7 @@ class BackupTrustTest {
 
   @Test
   void a_take_over_that_has_not_happened_ends_with_the_backup() throws Exception {
-    var real = store(NEWEST_LEVEL);
+    var real = store();
     real.backUp();
     var copy = real.copy(provider);
     real.put("ledger", "second");
@@ -2733,7 +2631,7 @@ class BackupTrustTest {
   @Test
   void a_restore_of_an_earlier_time_reports_unreadable_manifests_whose_names_are_ahead_of_it()
       throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     var first = store.backUp();
     store.now = first.plus(Duration.ofDays(400));
     var ahead = store.backUp();
@@ -2751,7 +2649,7 @@ class BackupTrustTest {
 
   @Test
   void a_recovered_index_continues_its_backup_once_it_has_restored_it() throws Exception {
-    var lost = store(NEWEST_LEVEL);
+    var lost = store();
     lost.backUp();
     var recovered = lost.copy(provider);
     lost.put("ledger", "second");
@@ -2768,11 +2666,9 @@ class BackupTrustTest {
     assertRestored(recovered);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void a_restore_that_has_to_use_an_older_restore_point_fails_and_says_so(int level)
-      throws Exception {
-    var store = store(level);
+  @Test
+  void a_restore_that_has_to_use_an_older_restore_point_fails_and_says_so() throws Exception {
+    var store = store();
     store.backUp();
     store.put("ledger", "second");
     var newest = store.backUp();
@@ -2784,19 +2680,13 @@ class BackupTrustTest {
   }
 
   @Test
-  void a_backup_goes_on_after_the_upgrade_and_then_has_all_metadata_twice() throws Exception {
-    var store = store(1);
+  void a_backup_that_release_0_1_0_has_left_goes_on() throws Exception {
+    var store = store();
     var old = store.backUp();
-    // Release 0.1.0 does not record what it sends.
-    store.state.save(store.plan, BackupState.Sent.NOTHING);
-    store.index.submit(new Command.RaiseFeatureLevel(NEWEST_LEVEL));
-    var records = new TreeMap<>(provider.objects.tailMap(ArchiveFormat.PACKS));
-    records.values().removeIf(bytes -> bytes[0] != 'N' || bytes[1] != 'B' || bytes[2] != 'a');
-    store.restart();
+    store.forgetDigests();
     assertThat(namesOf(store.backUp())).hasSize(2);
     assertClean(store.check());
-    assertThat(contentsAt(store, old)).isEqualTo(store.contents());
-    records.keySet().forEach(provider.objects::remove);
+    assertClean(store.successor().restoreAt(old.plusSeconds(30)));
     assertRestored(store);
   }
 
@@ -2804,7 +2694,7 @@ class BackupTrustTest {
   @ValueSource(strings = {"", ArchiveFormat.PACKS})
   void the_status_shows_an_emptied_provider_after_one_round_and_the_data_is_uploaded_again(
       String lost) throws Exception {
-    var store = store(NEWEST_LEVEL);
+    var store = store();
     store.backUp();
     assertClean(store.check());
     provider.objects.keySet().removeIf(name -> name.startsWith(lost));

@@ -1,6 +1,5 @@
 package ninebark.lifecycle.backup;
 
-import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,8 +29,7 @@ class InterruptedWorkTest {
   @BeforeEach
   void createStore() throws IOException {
     store =
-        SmallStore.empty(provider, List.of(RootKeys.Version.random()), NEWEST_LEVEL)
-            .withBucket(Versioning.OFF);
+        SmallStore.empty(provider, List.of(RootKeys.Version.random())).withBucket(Versioning.OFF);
   }
 
   /** Returns the names of at least so many packs, all of which are needed. */

@@ -1,6 +1,5 @@
 package ninebark.lifecycle.backup;
 
-import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -48,18 +47,10 @@ class OverlappingRoundsTest {
 
   /** After twenty rounds, the index has forgotten the first manifests of the other gateway. */
   @ParameterizedTest
-  @CsvSource({
-    "1,  1, false, false",
-    NEWEST_LEVEL + ",  1, false, false",
-    NEWEST_LEVEL + ",  1, true,  false",
-    NEWEST_LEVEL + ",  1, false, true",
-    "1, 20, false, false",
-    NEWEST_LEVEL + ", 20, false, false"
-  })
+  @CsvSource({"1, false, false", "1, true, false", "1, false, true", "20, false, false"})
   void the_backup_keeps_one_chain_wherever_another_gateway_overtakes_a_round(
-      int level, int roundCount, boolean readFails, boolean hasObjectLock) throws Exception {
+      int roundCount, boolean readFails, boolean hasObjectLock) throws Exception {
     atEachRead(
-        level,
         fixture -> {
           var store = fixture.store;
           store.plan =
@@ -87,11 +78,9 @@ class OverlappingRoundsTest {
         });
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void an_overtaken_round_does_not_undo_a_take_over(int level) throws Exception {
+  @Test
+  void an_overtaken_round_does_not_undo_a_take_over() throws Exception {
     atEachRead(
-        level,
         fixture -> {
           var store = fixture.store;
           store.backUp();
@@ -112,13 +101,7 @@ class OverlappingRoundsTest {
             var check = store.check();
             assertThat(check.problemCount()).isZero();
             assertThat(store.status()).isEmpty();
-            // A manifest of feature level 1 cannot record that the notice was given up.
-            boolean asks = !store.successor().restore().choices().isEmpty();
-            assertThat(check.lines().stream().anyMatch(line -> line.contains("a restore asks")))
-                .isEqualTo(asks);
-            if (level > 1) {
-              assertSound(store);
-            }
+            assertSound(store);
           }
         });
   }
@@ -128,7 +111,6 @@ class OverlappingRoundsTest {
   void work_in_an_earlier_folder_does_not_hide_what_is_known_of_the_new_folder(Work work)
       throws Exception {
     atEachRead(
-        NEWEST_LEVEL,
         fixture -> {
           var store = fixture.store;
           store.backUp();
@@ -167,7 +149,6 @@ class OverlappingRoundsTest {
   void outdated_work_still_records_that_locks_were_removed(Work work, boolean moves)
       throws Exception {
     atEachRead(
-        NEWEST_LEVEL,
         fixture -> {
           var store = fixture.store;
           store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
@@ -195,7 +176,6 @@ class OverlappingRoundsTest {
   void a_check_of_an_earlier_folder_completes_and_records_its_extension_of_locks()
       throws Exception {
     atEachRead(
-        NEWEST_LEVEL,
         fixture -> {
           var store = fixture.store;
           store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
@@ -211,7 +191,7 @@ class OverlappingRoundsTest {
 
   @Test
   void stopping_the_backup_withdraws_a_take_over_whose_start_has_failed() throws Exception {
-    var store = SmallStore.empty(new MemoryProvider(), KEY, NEWEST_LEVEL);
+    var store = SmallStore.empty(new MemoryProvider(), KEY);
     store.state.requestTakeOver(store.plan);
 
     try (var commands = store.commands()) {
@@ -226,8 +206,7 @@ class OverlappingRoundsTest {
   void a_round_that_is_overtaken_just_before_any_of_its_commands_changes_nothing(
       boolean hasObjectLock) throws Exception {
     for (int passedCount = 0; ; passedCount++) {
-      var store =
-          SmallStore.empty(new MemoryProvider(), KEY, NEWEST_LEVEL).withBucket(Versioning.ENABLED);
+      var store = SmallStore.empty(new MemoryProvider(), KEY).withBucket(Versioning.ENABLED);
       store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, hasObjectLock, store.now);
       store.backUp();
       store.put("ledger", "first");
@@ -324,11 +303,11 @@ class OverlappingRoundsTest {
   }
 
   /** Runs a scenario with a new store for each read, until its work has no further read. */
-  private static void atEachRead(int level, Scenario scenario) throws Exception {
+  private static void atEachRead(Scenario scenario) throws Exception {
     int readNumber = 0;
     Fixture fixture;
     do {
-      fixture = new Fixture(level, ++readNumber);
+      fixture = new Fixture(++readNumber);
       try {
         scenario.run(fixture);
       } catch (AssertionError failure) {
@@ -345,9 +324,9 @@ class OverlappingRoundsTest {
     volatile boolean hasAskedForLock;
     private final AtomicInteger readsLeft;
 
-    Fixture(int level, int readNumber) throws IOException {
+    Fixture(int readNumber) throws IOException {
       readsLeft = new AtomicInteger(readNumber);
-      store = SmallStore.empty(provider, KEY, level).withBucket(Versioning.ENABLED);
+      store = SmallStore.empty(provider, KEY).withBucket(Versioning.ENABLED);
       store.put("ledger", "first");
     }
 

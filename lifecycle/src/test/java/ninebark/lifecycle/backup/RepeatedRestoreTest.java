@@ -1,6 +1,5 @@
 package ninebark.lifecycle.backup;
 
-import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -42,8 +41,7 @@ class RepeatedRestoreTest {
   private static final VersionSelector NULL_VERSION = new VersionSelector.Exactly(VersionId.NULL);
 
   private final MemoryProvider provider = new MemoryProvider();
-  private final SmallStore lost =
-      SmallStore.empty(provider, List.of(RootKeys.Version.random()), NEWEST_LEVEL);
+  private final SmallStore lost = SmallStore.empty(provider, List.of(RootKeys.Version.random()));
   private final Map<String, byte[]> originals = new TreeMap<>();
   private Instant older = Instant.EPOCH;
 

@@ -1,7 +1,6 @@
 package ninebark.lifecycle.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -17,6 +16,7 @@ import java.util.UUID;
 import ninebark.erasure.Scheme;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException;
 import ninebark.lifecycle.archive.ArchiveSource;
+import ninebark.lifecycle.archive.ForgedManifests;
 import ninebark.lifecycle.archive.MemoryIdentities;
 import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.metadata.AccountId;
@@ -80,8 +80,8 @@ final class SmallStore {
   }
 
   /** Returns a store without buckets. */
-  static SmallStore empty(MemoryProvider provider, List<RootKeys.Version> key, int featureLevel) {
-    return new SmallStore(provider, UUID.randomUUID(), key, new MemoryRows(featureLevel));
+  static SmallStore empty(MemoryProvider provider, List<RootKeys.Version> key) {
+    return new SmallStore(provider, UUID.randomUUID(), key, new MemoryRows());
   }
 
   SmallStore withBucket(Versioning versioning) throws IOException {
@@ -102,7 +102,7 @@ final class SmallStore {
 
   /** Returns the new store that replaces this store, with its root key and its clock. */
   SmallStore successor() {
-    var successor = empty(provider, keys.versions(), NEWEST_LEVEL);
+    var successor = empty(provider, keys.versions());
     successor.now = now.plusSeconds(1);
     return successor;
   }
@@ -213,6 +213,13 @@ final class SmallStore {
     var head = state.head(plan).orElseThrow();
     RestorePointId.of(head).ifPresent(point -> written.put(point.time(), point));
     return head.time();
+  }
+
+  /** Leaves the backup as release 0.1.0 did, which recorded no digests of its manifests. */
+  void forgetDigests() throws IOException {
+    ForgedManifests.removeLineages(provider, cipher);
+    state.save(plan, BackupState.Sent.NOTHING);
+    restart();
   }
 
   /** Returns the id of a restore point whose time {@link #backUp} has returned. */

@@ -1,7 +1,6 @@
 package ninebark.lifecycle.tier;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -130,8 +129,8 @@ class ServerCopyTest {
   }
 
   /** Returns a store with one object in its tier. */
-  private Server realStore(int featureLevel) throws Exception {
-    var real = new Server(new MemoryRows(featureLevel), List.of(RootKeys.Version.random()));
+  private Server realStore() throws Exception {
+    var real = new Server(new MemoryRows(), List.of(RootKeys.Version.random()));
     real.index.submit(new Command.CreateBucket(new BucketName("photos"), OWNER, "here"));
     var content = new Content.Inline(real.cipher.encrypt("text".getBytes(UTF_8)));
     var object =
@@ -147,11 +146,9 @@ class ServerCopyTest {
     return Set.copyOf(provider.objects.tailMap(ArchiveFormat.PACKS).keySet());
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, NEWEST_LEVEL})
-  void a_copy_prunes_nothing_of_a_stopped_store_until_the_delay_is_over(int level)
-      throws Exception {
-    var copy = realStore(level).startCopy();
+  @Test
+  void a_copy_prunes_nothing_of_a_stopped_store_until_the_delay_is_over() throws Exception {
+    var copy = realStore().startCopy();
     var needed = packs();
 
     copy.deleteObject();
@@ -166,7 +163,7 @@ class ServerCopyTest {
   @Test
   void a_complete_check_reads_the_packs_of_a_manifest_that_the_provider_has_lost()
       throws Exception {
-    var real = realStore(NEWEST_LEVEL);
+    var real = realStore();
     var earlier = Set.copyOf(provider.objects.keySet());
     // The sample of a check reads only the last of these two stripes.
     int length = 2 << 20;
@@ -202,7 +199,7 @@ class ServerCopyTest {
 
   @Test
   void the_delay_does_not_miss_the_manifests_that_were_pruned_before_the_start() throws Exception {
-    var real = realStore(NEWEST_LEVEL);
+    var real = realStore();
     var needed = packs();
     real.deleteObject();
     assertThat(real.run(KEEP.multipliedBy(3)).problemCount()).isZero();
@@ -215,7 +212,7 @@ class ServerCopyTest {
 
   @Test
   void a_copy_empties_the_folder_of_a_removed_tier_only_after_the_delay() throws Exception {
-    var copy = realStore(NEWEST_LEVEL).startCopy();
+    var copy = realStore().startCopy();
     var needed = packs();
     copy.deleteObject();
     copy.beginRemoval();
@@ -234,7 +231,7 @@ class ServerCopyTest {
   @ValueSource(booleans = {false, true})
   void a_store_on_hold_reports_a_copy_and_ends_its_deletions_for_good(boolean removesTier)
       throws Exception {
-    var real = realStore(NEWEST_LEVEL);
+    var real = realStore();
     var needed = packs();
     new RestoreHold(real.index).place(RestoreHold.Scope.STORE);
     var watch = real.folder();
@@ -267,7 +264,7 @@ class ServerCopyTest {
 
   @Test
   void a_copy_from_before_a_rotation_leaves_the_folder_that_it_cannot_read() throws Exception {
-    var real = realStore(NEWEST_LEVEL);
+    var real = realStore();
     var copy = real.startCopy();
     real.keys.add(RootKeys.Version.random());
     assertThat(real.run(KEEP.multipliedBy(3)).problemCount()).isZero();

@@ -1,6 +1,5 @@
 package ninebark.lifecycle.tier;
 
-import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -31,7 +30,6 @@ import ninebark.storagenode.fixture.MemoryProvider;
 import ninebark.storagenode.fixture.MemoryStripes;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.provider.ProviderAccess;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -56,8 +54,8 @@ class TierOptionsTest {
     final Tiers tiers;
     final TierCommands commands;
 
-    Server(int featureLevel) {
-      index = new MemoryIndex(() -> now, new MemoryRows(featureLevel));
+    Server() {
+      index = new MemoryIndex(() -> now, new MemoryRows());
       tiers = new Tiers(index, cipher, (_, _, _) -> provider, () -> now, new SimpleMeterRegistry());
       commands = new TierCommands(tiers, id, LOCAL_KEY);
     }
@@ -129,25 +127,16 @@ class TierOptionsTest {
   @ValueSource(booleans = {false, true})
   void the_last_options_return_except_the_permission_for_locked_versions(boolean isRecovery)
       throws Exception {
-    var lost = new Server(NEWEST_LEVEL);
+    var lost = new Server();
     lost.addAndUpload(settings("5", Optional.of(true)));
     lost.addAndUpload(settings("6.5", Optional.of(true)));
 
-    var successor = new Server(NEWEST_LEVEL);
+    var successor = new Server();
     var _ = successor.takeOver(isRecovery);
     successor.assertHas("6.5");
 
     successor.commands.add(settings("7", Optional.empty()), LOCAL_KEY);
     var _ = successor.takeOver(isRecovery);
     successor.assertHas("7");
-  }
-
-  @Test
-  void a_recovery_says_that_a_catalog_of_feature_level_1_has_no_options() throws Exception {
-    new Server(1).addAndUpload(settings("5", Optional.empty()));
-
-    assertThat(new Server(NEWEST_LEVEL).takeOver(true))
-        .filteredOn(line -> line.contains("--price"))
-        .hasSize(1);
   }
 }
