@@ -28,9 +28,18 @@ final class StripeReplacement {
   /**
    * The row that contains a reference.
    *
+   * @param extents its extents, to which the moves are applied
    * @param replace writes the row with other content
    */
-  private record Location(Content content, Consumer<Content> replace) {}
+  private record Location(List<Extent> extents, Consumer<Content> replace) {
+    Location(Content content, Consumer<Content> replace) {
+      this(new ArrayList<>(GarbageQueue.extentsOf(content)), replace);
+    }
+
+    void write() {
+      replace.accept(new Content.Striped(extents));
+    }
+  }
 
   static Reply.MoveStripes evaluate(Batch batch, Command.MoveStripes command) {
     var moves = command.moves();
@@ -43,14 +52,25 @@ final class StripeReplacement {
     }
     // A rename to another partition may read a row before or after this command.
     boolean isRenaming = !Transfers.begunBefore(batch.rows(), Long.MAX_VALUE).isEmpty();
+    // A large part may have a thousand consecutive moves, for which it is decoded and written only
+    // once.
+    Optional<Location> location = Optional.empty();
+    Optional<Location> changed = Optional.empty();
     var skipped = new ArrayList<Integer>();
     var garbage = new LinkedHashMap<Optional<Long>, List<Extent>>();
     for (int i = 0; i < moves.size(); i++) {
       var move = moves.get(i);
-      if (!replace(batch, move)) {
+      if (i == 0 || !move.reference().equals(moves.get(i - 1).reference())) {
+        changed.ifPresent(Location::write);
+        changed = Optional.empty();
+        location = find(batch.rows(), move.reference());
+      }
+      if (location.isEmpty() || !replace(location.get().extents(), move)) {
         skipped.add(i);
         continue;
       }
+      changed = location;
+      GarbageQueue.reference(batch, move.to());
       var parts = partsOf(move.reference());
       if (parts.filter(content -> isNeededElsewhere(batch, content)).isPresent()) {
         GarbageQueue.keepElsewhere(batch, move.from());
@@ -60,6 +80,7 @@ final class StripeReplacement {
       }
       garbage.computeIfAbsent(parts, _ -> new ArrayList<>()).addAll(move.from());
     }
+    changed.ifPresent(Location::write);
     garbage.forEach((parts, extents) -> GarbageQueue.discard(batch, extents, parts));
     return garbage.isEmpty()
         ? new Reply.MoveStripes.ReferenceChanged()
@@ -67,18 +88,13 @@ final class StripeReplacement {
   }
 
   /** Returns false if the row does not have the old extents. */
-  private static boolean replace(Batch batch, Command.ExtentMove move) {
-    var location = find(batch.rows(), move.reference());
-    var extents = location.map(found -> GarbageQueue.extentsOf(found.content())).orElse(List.of());
+  private static boolean replace(List<Extent> extents, Command.ExtentMove move) {
     int at = Collections.indexOfSubList(extents, move.from());
     if (at < 0 || move.from().isEmpty() || Extent.length(move.from()) != Extent.length(move.to())) {
       return false;
     }
-    var after = new ArrayList<>(extents);
-    after.subList(at, at + move.from().size()).clear();
-    after.addAll(at, move.to());
-    GarbageQueue.reference(batch, move.to());
-    location.orElseThrow().replace().accept(new Content.Striped(after));
+    extents.subList(at, at + move.from().size()).clear();
+    extents.addAll(at, move.to());
     return true;
   }
 
