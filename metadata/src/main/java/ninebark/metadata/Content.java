@@ -22,7 +22,8 @@ public sealed interface Content {
   }
 
   /**
-   * In parts with rows of their own; {@link Query.ReadParts} returns them.
+   * In parts with rows of their own; {@link PartCursor} lists them, and {@link Query.ReadSlice}
+   * locates a range.
    *
    * @param object the object, whose partition of the index has the parts
    */

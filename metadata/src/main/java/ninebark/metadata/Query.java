@@ -334,20 +334,41 @@ public sealed interface Query<R> {
   }
 
   /**
-   * Lists the parts of {@link Content.Parts} after the number {@code after}, for
-   * GetObjectAttributes.
+   * Lists the parts of {@link Content.Parts} after the number {@code after}, for a {@link
+   * PartCursor}. A page may be short.
    */
   record ListStoredParts(Content.Parts content, int after, int limit)
       implements OfKey<List<PartInfo>> {}
 
   /**
    * Returns the parts of {@link Content.Parts} in order, beginning with the one that contains byte
-   * {@code offset}.
+   * {@code offset}. A page may be short.
    */
   record ReadParts(Content.Parts content, long offset, int limit)
       implements OfKey<List<StoredPart>> {}
 
-  /** Returns the part with this number, for {@code partNumber=}. */
+  /**
+   * Locates the beginning of a byte range in {@link Content.Parts}. The slice has extents or inline
+   * bytes, and includes byte {@code offset}. It may end before the range does, and the caller then
+   * asks for the rest. The result is empty if the part with that byte does not exist.
+   *
+   * @param limit the most extents to return; at least 1
+   */
+  @Since(ReadSlice.LEVEL)
+  record ReadSlice(Content.Parts content, long offset, long length, int limit)
+      implements OfKey<Optional<ContentSlice>> {
+    public static final int LEVEL = 4;
+
+    /** Returns the result as far as one part has it; empty if the range begins elsewhere. */
+    public Optional<ContentSlice> within(StoredPart part) {
+      return part.offset() <= offset && offset < part.end()
+          ? Optional.of(
+              new ContentSlice(part.offset(), part.content()).narrow(offset, length, limit))
+          : Optional.empty();
+    }
+  }
+
+  /** Returns the part with this number, with all its extents. */
   record ReadPart(Content.Parts content, int number) implements OfKey<Optional<StoredPart>> {}
 
   /**
@@ -393,7 +414,10 @@ public sealed interface Query<R> {
       String nextKey,
       Optional<UploadId> nextUpload) {}
 
-  /** Lists the parts with a number above {@code after}, in order. */
+  /**
+   * Lists the parts with a number above {@code after}, for a {@link PartCursor}. A page may be
+   * short.
+   */
   record ListParts(BucketId bucket, ObjectKey key, UploadId upload, int after, int limit)
       implements OfKey<List<PartInfo>> {}
 
@@ -557,7 +581,8 @@ public sealed interface Query<R> {
   /**
    * Lists all references to extents from a position on, in the order of {@link ExtentReference}.
    *
-   * @param limit maximum number of rows to read; rows without extents are omitted
+   * @param limit maximum number of rows to read; rows without extents are omitted. A page of large
+   *     rows is short
    */
   record ListReferences(ReferencePosition from, int limit)
       implements OfAllPartitions<ReferencePage> {}

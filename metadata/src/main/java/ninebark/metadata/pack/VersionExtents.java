@@ -3,6 +3,7 @@ package ninebark.metadata.pack;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ExtentReference;
@@ -53,8 +54,26 @@ public final class VersionExtents {
   public static void forEach(
       Index index, BucketId bucket, List<Query.VersionName> versions, Visitor visitor)
       throws IOException {
-    int firstPart = 0;
-    for (int at = 0; at < versions.size(); ) {
+    forEach(index, bucket, versions, 0, () -> false, visitor);
+  }
+
+  /**
+   * Visits a section of the rows, for work that takes a large version in several steps.
+   *
+   * @param fromPart the number of the part at which the first version begins; its annotations are
+   *     visited only with 0
+   * @param isDone returns true if no further page is needed
+   */
+  public static void forEach(
+      Index index,
+      BucketId bucket,
+      List<Query.VersionName> versions,
+      int fromPart,
+      BooleanSupplier isDone,
+      Visitor visitor)
+      throws IOException {
+    int firstPart = fromPart;
+    for (int at = 0; at < versions.size() && !isDone.getAsBoolean(); ) {
       var asked = versions.subList(at, Math.min(versions.size(), at + PAGE));
       var page = index.query(new Query.ReadReferences(bucket, asked, firstPart));
       for (int i = 0; i < page.references().size(); i++) {

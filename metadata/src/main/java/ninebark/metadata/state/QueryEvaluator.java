@@ -19,16 +19,13 @@ import ninebark.metadata.Quota;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Report;
-import ninebark.metadata.StoredPart;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.rows.DamagedRowException;
 import ninebark.metadata.rows.Family;
-import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.ObjectRow;
-import ninebark.metadata.rows.PartRow;
 import ninebark.metadata.rows.RecordRow;
 import ninebark.metadata.rows.RepliesRow;
 import ninebark.metadata.rows.RowKeys;
@@ -144,9 +141,11 @@ public record QueryEvaluator(Rows rows) {
           lookup(list.bucket(), list.key(), list.version())
               .map(row -> Annotations.list(rows, row, list.prefix(), list.after(), list.limit()));
       case Query.ListStoredParts(var content, int after, int limit) ->
-          storedParts(content.contentId(), after, limit);
-      case Query.ReadParts read -> readParts(read);
-      case Query.ReadPart(var content, int number) -> readPart(content.contentId(), number);
+          parts(content).summaries(after, limit);
+      case Query.ReadParts(var content, long offset, int limit) ->
+          parts(content).parts(offset, limit);
+      case Query.ReadSlice read -> parts(read.content()).slice(read);
+      case Query.ReadPart(var content, int number) -> parts(content).part(number);
       case Query.ListObjects(var bucket, var prefix, var delimiter, var after, int limit) ->
           new ObjectWalk(bucket, prefix, delimiter).objects(rows, after, limit);
       case Query.FindMissingKeys(var bucket, var keys) -> missingKeys(bucket, keys);
@@ -432,48 +431,8 @@ public record QueryEvaluator(Rows rows) {
     return rows.get(Family.CONTENTS, key).map(value -> RecordRow.CONTENT.decode(key, value));
   }
 
-  private List<StoredPart> readParts(Query.ReadParts read) {
-    var parts = new ArrayList<StoredPart>();
-    long content = read.content().contentId();
-    var first =
-        rows.last(
-            Family.PARTS, RowKeys.partOffset(content, read.offset()), RowKeys.partOffsets(content));
-    if (first.isEmpty()) {
-      return parts;
-    }
-    long offset = RowKeys.partOffsetOf(first.get().key());
-    int number = (int) NumbersRow.decode(first.get().key(), first.get().value(), 1)[0];
-    var all = RowKeys.parts(content);
-    try (var walk = rows.scan(Family.PARTS, RowKeys.part(content, number), RowKeys.after(all))) {
-      for (; walk.isValid() && parts.size() < read.limit(); walk.next()) {
-        var row = walk.row();
-        var part = PartRow.decode(row.key(), row.value());
-        parts.add(
-            new StoredPart(part.info(RowKeys.partNumberOf(row.key())), offset, part.content()));
-        offset += part.length();
-      }
-    }
-    return parts;
-  }
-
-  private Optional<StoredPart> readPart(long content, int number) {
-    var key = RowKeys.part(content, number);
-    return rows.number(Family.PARTS, RowKeys.partStart(content, number))
-        .flatMap(
-            offset ->
-                rows.get(Family.PARTS, key)
-                    .map(value -> PartRow.decode(key, value))
-                    .map(part -> new StoredPart(part.info(number), offset, part.content())));
-  }
-
-  private List<PartInfo> storedParts(long content, int after, int limit) {
-    if (after >= PartInfo.MAX_NUMBER) {
-      return List.of();
-    }
-    var from = RowKeys.part(content, Math.max(after, 0) + 1);
-    return rows.first(limit, Family.PARTS, from, RowKeys.after(RowKeys.parts(content))).stream()
-        .map(row -> PartRow.decodeInfo(row.key(), row.value(), RowKeys.partNumberOf(row.key())))
-        .toList();
+  private PartQueries parts(Content.Parts content) {
+    return new PartQueries(rows, content.contentId());
   }
 
   private Optional<UploadRow> upload(BucketId bucket, ObjectKey key, UploadId upload) {
@@ -491,7 +450,8 @@ public record QueryEvaluator(Rows rows) {
 
   private List<PartInfo> listParts(Query.ListParts list) {
     return upload(list.bucket(), list.key(), list.upload())
-        .map(upload -> storedParts(upload.content(), list.after(), list.limit()))
+        .map(
+            upload -> new PartQueries(rows, upload.content()).summaries(list.after(), list.limit()))
         .orElseGet(List::of);
   }
 

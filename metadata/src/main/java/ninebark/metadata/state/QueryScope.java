@@ -51,6 +51,7 @@ public sealed interface QueryScope {
       case Query.FindFeed(var bucket, var key) -> at(bucket, key);
       case Query.ListStoredParts list -> at(list.content());
       case Query.ReadParts read -> at(read.content());
+      case Query.ReadSlice read -> at(read.content());
       case Query.ReadPart read -> at(read.content());
       case Query.ListObjects list -> range(list.bucket(), list.prefix(), list.after());
       case Query.ListUploads list -> range(list.bucket(), list.prefix(), list.afterKey());

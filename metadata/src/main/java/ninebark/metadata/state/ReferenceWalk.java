@@ -25,6 +25,7 @@ final class ReferenceWalk {
   private final List<ExtentReference.ReferencedExtents> references = new ArrayList<>();
   private Optional<ExtentReference> last = Optional.empty();
   private int rowCount;
+  private long extentBytes;
 
   ReferenceWalk(Rows rows, int limit) {
     if (limit < 1) {
@@ -52,14 +53,15 @@ final class ReferenceWalk {
   }
 
   private boolean isFull() {
-    return rowCount >= limit;
+    return rowCount >= limit || extentBytes >= PartQueries.EXTENT_PAGE_BYTES;
   }
 
-  private void add(ExtentReference reference, Content content) {
+  private void add(ExtentReference reference, byte[] row, Content content) {
     last = Optional.of(reference);
     rowCount++;
     if (content instanceof Content.Striped(var extents) && !extents.isEmpty()) {
       references.add(new ExtentReference.ReferencedExtents(reference, extents));
+      extentBytes += row.length;
     }
   }
 
@@ -72,6 +74,7 @@ final class ReferenceWalk {
           var row = walk.row();
           add(
               new ExtentReference.ContentReference(number.getAsLong()),
+              row.value(),
               RecordRow.CONTENT.decode(row.key(), row.value()));
         }
       }
@@ -113,6 +116,7 @@ final class ReferenceWalk {
     var row = walk.row();
     add(
         new ExtentReference.PartReference(content, RowKeys.partNumberOf(row.key())),
+        row.value(),
         PartRow.decode(row.key(), row.value()).content());
   }
 
@@ -123,6 +127,7 @@ final class ReferenceWalk {
         add(
             new ExtentReference.AnnotationReference(
                 RowKeys.idOf(row.key()), RowKeys.annotationNameOf(row.key())),
+            row.value(),
             AnnotationRow.decode(row.key(), row.value()).content());
       }
       return !walk.isValid();

@@ -21,13 +21,12 @@ import ninebark.metadata.rows.Rows;
 
 /** Reads one page of the rows that reference the extents of some versions. Threads: one. */
 final class VersionReferenceWalk {
-  private static final int MAX_EXTENTS = 10_000;
 
   private final Rows rows;
   private final List<List<ReferencedExtents>> references = new ArrayList<>();
   private Optional<Integer> nextPart = Optional.empty();
   private final Set<ExtentReference> shared = new HashSet<>();
-  private int extentCount;
+  private long extentBytes;
 
   VersionReferenceWalk(Rows rows) {
     this.rows = rows;
@@ -39,8 +38,7 @@ final class VersionReferenceWalk {
     for (var version : read.versions()) {
       boolean isFirst = references.isEmpty();
       if (!isFirst
-          && (extentCount >= MAX_EXTENTS
-              || !bounds.contains(new KeyPosition(read.bucket(), version.key())))) {
+          && (isFull() || !bounds.contains(new KeyPosition(read.bucket(), version.key())))) {
         break;
       }
       references.add(new ArrayList<>());
@@ -55,6 +53,7 @@ final class VersionReferenceWalk {
       for (var row : rows.all(Family.ANNOTATIONS, RowKeys.annotations(set))) {
         add(
             new ExtentReference.AnnotationReference(set, RowKeys.annotationNameOf(row.key())),
+            row.value(),
             AnnotationRow.decode(row.key(), row.value()).content());
       }
     }
@@ -72,6 +71,7 @@ final class VersionReferenceWalk {
                 value ->
                     add(
                         new ExtentReference.ContentReference(number),
+                        value,
                         RecordRow.CONTENT.decode(key, value)));
       }
       case ObjectRow.Place.Parts(long content, int _) -> addParts(content, firstPart);
@@ -89,7 +89,7 @@ final class VersionReferenceWalk {
       for (; walk.isValid(); walk.next()) {
         var row = walk.row();
         int number = RowKeys.partNumberOf(row.key());
-        if (extentCount >= MAX_EXTENTS) {
+        if (isFull()) {
           nextPart = Optional.of(number);
           return;
         }
@@ -97,16 +97,20 @@ final class VersionReferenceWalk {
         if (isShared) {
           shared.add(part);
         }
-        add(part, PartRow.decode(row.key(), row.value()).content());
+        add(part, row.value(), PartRow.decode(row.key(), row.value()).content());
       }
     }
   }
 
-  private void add(ExtentReference reference, Content content) {
+  private boolean isFull() {
+    return extentBytes >= PartQueries.EXTENT_PAGE_BYTES;
+  }
+
+  private void add(ExtentReference reference, byte[] row, Content content) {
     var extents = GarbageQueue.extentsOf(content);
     if (!extents.isEmpty()) {
       references.getLast().add(new ReferencedExtents(reference, extents));
-      extentCount += extents.size();
+      extentBytes += row.length;
     }
   }
 }

@@ -338,7 +338,8 @@ class VersionCostTest {
         new QueryEvaluator(rows).evaluate(new Query.ReadObject(BUCKET, new ObjectKey("copy")));
     var parts = (Content.Parts) found.hit().orElseThrow().content();
     assertThat(
-            new QueryEvaluator(rows).evaluate(new Query.ReadParts(parts, 0, PartInfo.MAX_NUMBER)))
+            new QueryEvaluator(rows)
+                .evaluate(new Query.ListStoredParts(parts, 0, PartInfo.MAX_NUMBER)))
         .hasSize(PartInfo.MAX_NUMBER);
     var last = submit(delete("copy", VersionSelector.CURRENT));
     assertThat(last.touched()).isLessThanOrEqualTo(FEW);

@@ -62,6 +62,7 @@ public record ReadThroughIndex(Index index, Origins origins, ObjectFetcher fetch
           Query.FindFeed _,
           Query.ListStoredParts _,
           Query.ReadParts _,
+          Query.ReadSlice _,
           Query.ReadPart _,
           Query.ListUploads _,
           Query.ListVersions _,

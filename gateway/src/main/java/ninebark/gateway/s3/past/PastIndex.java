@@ -103,6 +103,7 @@ public record PastIndex(Index index, Instant moment, ClusterClock clock)
           Query.FindFeed _,
           Query.ListStoredParts _,
           Query.ReadParts _,
+          Query.ReadSlice _,
           Query.ReadPart _,
           Query.ListUploads _,
           Query.ListVersions _,

@@ -137,6 +137,19 @@ public final class FeatureLevelGate implements AutoCloseable {
     }
   }
 
+  /**
+   * Answers a new query that clients need during an upgrade by a query of the previous release,
+   * which returns a whole part instead of a slice. Empty if the query needs no such emulation.
+   */
+  @SuppressWarnings("unchecked") // The result has the type that the query declares.
+  public <R> Optional<R> emulate(Query<R> query) throws IOException {
+    if (clusterLevel >= Query.ReadSlice.LEVEL || !(query instanceof Query.ReadSlice read)) {
+      return Optional.empty();
+    }
+    var parts = index.query(new Query.ReadParts(read.content(), read.offset(), 1));
+    return Optional.of((R) parts.stream().findFirst().flatMap(read::within));
+  }
+
   /** Uses all features of this release if no older one can have used the store. */
   private void beginStore() throws IOException {
     if (index.query(new Query.ReadClusterMap()).isEmpty()) {

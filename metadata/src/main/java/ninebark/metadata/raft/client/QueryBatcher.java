@@ -84,6 +84,7 @@ public final class QueryBatcher {
         || query instanceof Query.ReadObject
         || query instanceof Query.ReadDocument
         || query instanceof Query.ReadPart
+        || query instanceof Query.ReadSlice
         || query instanceof Query.CheckQuota;
   }
 

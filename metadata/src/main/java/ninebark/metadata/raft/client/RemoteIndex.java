@@ -130,6 +130,10 @@ public final class RemoteIndex implements PartitionClient {
     if (closed) {
       throw new IOException("the index is closed");
     }
+    var emulated = featureGate.emulate(query);
+    if (emulated.isPresent()) {
+      return emulated.get();
+    }
     featureGate.require(query);
     long start = System.nanoTime();
     R result = LeaderRetry.until(start + config.submitTimeout().toNanos(), query, queryBatcher);

@@ -447,6 +447,10 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     if (!(role instanceof Voter voter)) {
       return rows.query(query);
     }
+    var emulated = featureGate.emulate(query);
+    if (emulated.isPresent()) {
+      return emulated.get();
+    }
     featureGate.require(query);
     long deadline = System.nanoTime() + options.limits().submitTimeout().toNanos();
     var leader =

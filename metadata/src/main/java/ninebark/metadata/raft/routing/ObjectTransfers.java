@@ -10,11 +10,13 @@ import ninebark.metadata.Content;
 import ninebark.metadata.Header;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
+import ninebark.metadata.PartCursor;
 import ninebark.metadata.PartInfo;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Requester;
+import ninebark.metadata.StoredPart;
 import ninebark.metadata.Transfer;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionSelector;
@@ -132,19 +134,21 @@ record ObjectTransfers(Index index) {
     var info = source.get().info();
     var parts = new ArrayList<Command.CompletedPart>();
     if (source.get().content() instanceof Content.Parts stored) {
-      for (long offset = 0; parts.size() < stored.count(); ) {
-        var page = index.query(new Query.ReadParts(stored, offset, PAGE));
-        if (page.isEmpty()) {
+      var cursor = PartCursor.of(index, stored);
+      while (parts.size() < stored.count()) {
+        var next = cursor.next();
+        var part =
+            next.isPresent()
+                ? index.query(new Query.ReadPart(stored, next.get().number()))
+                : Optional.<StoredPart>empty();
+        if (part.isEmpty()) {
           return AGAIN;
         }
-        for (var part : page) {
-          var reply = putPart(rename, upload, part.info(), part.content());
-          if (reply.isPresent()) {
-            return reply.get();
-          }
-          parts.add(new Command.CompletedPart(part.info().number(), part.info().etag()));
+        var reply = putPart(rename, upload, next.get(), part.get().content());
+        if (reply.isPresent()) {
+          return reply.get();
         }
-        offset = page.getLast().offset() + page.getLast().info().length();
+        parts.add(new Command.CompletedPart(next.get().number(), next.get().etag()));
       }
     } else {
       var whole =

@@ -19,12 +19,14 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
+import ninebark.metadata.ContentSlice;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Versioning;
+import ninebark.metadata.fixture.HugeObject;
 import ninebark.metadata.raft.Features;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
@@ -32,6 +34,9 @@ import ninebark.metadata.raft.IndexPeer;
 import ninebark.metadata.raft.PrivateFields;
 import ninebark.metadata.raft.client.RemoteIndex;
 import ninebark.metadata.raft.storage.ReplicaRows;
+import ninebark.storagenode.Extent;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.StripeId;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -80,6 +85,28 @@ public class GroupTest {
         assertThat(write.get()).isInstanceOf(Reply.ChangeBucket.Changed.class);
       }
       group.commonHash();
+    }
+  }
+
+  @Test
+  void ranges_of_parts_are_located_before_the_upgrade_is_finished() throws Exception {
+    try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
+        var remote = group.connect(Features.OF_THIS_BUILD)) {
+      group.startAll();
+      var extent =
+          new Extent(new StripeId(System.currentTimeMillis(), 1), new GroupId(1), 4 << 20, 1 << 20);
+      var object = new HugeObject(bucket(remote), new ObjectKey("huge"), 2);
+      object.upload(remote, _ -> new Content.Striped(List.of(extent, extent, extent)));
+      var read = new Query.ReadSlice(object.complete(remote), 17 << 20, 1_000, 9);
+      var expected = new ContentSlice(16 << 20, new Content.Striped(List.of(extent)));
+
+      assertThat(remote.query(new Query.ReadFeatureLevel())).isLessThan(Query.ReadSlice.LEVEL);
+      assertThat(remote.query(read)).contains(expected);
+      assertThat(group.replica("r1").query(read)).contains(expected);
+
+      TestGroup.await(
+          "a finished upgrade", () -> remote.finishUpgrade().isFinished() ? true : null);
+      assertThat(remote.query(read)).contains(expected);
     }
   }
 
