@@ -318,11 +318,12 @@ final class RequestPipeline implements HttpService {
           ReadScope.call(() -> authorize(received, signature).run(handlers)));
       return;
     }
-    var authorized = authorize(received, signature);
     if (operation.mayBeSlow()) {
+      var authorized = authorize(received, signature);
       slowOperationResponse.serve(exchange, accessRecord, () -> authorized.run(handlers));
     } else {
-      responses.send(exchange, accessRecord, authorized.run(handlers));
+      // No variable keeps the request during a download, because it has all extents of its object.
+      responses.send(exchange, accessRecord, authorize(received, signature).run(handlers));
     }
   }
 

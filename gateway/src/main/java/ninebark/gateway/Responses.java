@@ -21,6 +21,7 @@ import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.record.AccessRecord;
 import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.S3Response;
+import ninebark.gateway.s3.backend.ContentReader;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Content;
 import ninebark.metadata.Query;
@@ -93,6 +94,12 @@ record Responses(
       S3Response response,
       S3Response.Body.Streamed streamed)
       throws IOException {
+    streamed
+        .stored()
+        .ifPresent(
+            content ->
+                RequestMemory.reserve(
+                    exchange, ContentReader.extentBytes(content, streamed.length())));
     accessRecord.responseLength = streamed.length();
     // The first piece is read before the response head is sent: a read failure can still become an
     // error response.
@@ -130,7 +137,7 @@ record Responses(
         var stripes = extents.stream().map(Extent::stripe).distinct().toList();
         yield index.query(new Query.FindKnownStripes(stripes)).size() < stripes.size();
       }
-      case Content.Parts parts -> index.query(new Query.ReadParts(parts, 0, 1)).isEmpty();
+      case Content.Parts parts -> index.query(new Query.ReadSlice(parts, 0, 1, 1)).isEmpty();
     };
   }
 

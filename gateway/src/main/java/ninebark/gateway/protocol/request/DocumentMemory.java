@@ -2,7 +2,10 @@ package ninebark.gateway.protocol.request;
 
 import java.io.IOException;
 
-/** Memory for the document in a request body, reserved until the request is handled. */
+/**
+ * Memory for the document in a request body and for the source of a copy, reserved until the
+ * request is handled.
+ */
 public interface DocumentMemory extends AutoCloseable {
   /** For requests of the store itself, which have their body in memory. */
   DocumentMemory OF_STORE =
@@ -12,6 +15,9 @@ public interface DocumentMemory extends AutoCloseable {
 
         @Override
         public void reserveTree(int documentBytes) {}
+
+        @Override
+        public void reserveExtents(long bytes) {}
 
         @Override
         public void close() {}
@@ -26,6 +32,14 @@ public interface DocumentMemory extends AutoCloseable {
 
   /** Waits for the memory that parsing a document of this size needs. */
   void reserveTree(int documentBytes) throws IOException;
+
+  /**
+   * Reserves memory for the extents that a copy reads. A request that copies several objects uses
+   * the same memory for one after the other.
+   *
+   * @throws ninebark.gateway.http.error.S3Exception {@code SlowDown} if there is none
+   */
+  void reserveExtents(long bytes);
 
   @Override
   void close();

@@ -39,6 +39,7 @@ public final class RequestMemory {
 
     private final Exchange exchange;
     private long parsedBytes;
+    private long extentBytes;
 
     ParsedDocument(Exchange exchange) {
       this.exchange = exchange;
@@ -60,6 +61,14 @@ public final class RequestMemory {
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
         throw new IOException("the server is stopping", interrupted);
+      }
+    }
+
+    @Override
+    public void reserveExtents(long bytes) {
+      if (bytes > extentBytes) {
+        reserve(exchange, bytes - extentBytes);
+        extentBytes = bytes;
       }
     }
 

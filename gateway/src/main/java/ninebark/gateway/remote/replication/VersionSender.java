@@ -34,6 +34,7 @@ import ninebark.metadata.Content;
 import ninebark.metadata.EncryptionHeaders;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
+import ninebark.metadata.PartCursor;
 import ninebark.metadata.PartInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.Query.VersionName;
@@ -74,7 +75,6 @@ record VersionSender(
   private static final int CONNECTION_KIB = 128;
 
   private static final int PARALLEL_PARTS = 4;
-  private static final int PARTS_PER_LOOKUP = 1000;
 
   /** A record, and the place of its bytes. */
   record Outgoing(ReplicationRecord sent, StoredBytes stored, Optional<Content> content) {
@@ -217,11 +217,9 @@ record VersionSender(
 
   private List<PartInfo> parts(Content.Parts content) throws IOException {
     var parts = new ArrayList<PartInfo>();
+    var cursor = PartCursor.of(index, content);
     while (parts.size() < content.count()) {
-      int after = parts.isEmpty() ? 0 : parts.getLast().number();
-      if (!parts.addAll(index.query(new Query.ListStoredParts(content, after, PARTS_PER_LOOKUP)))) {
-        throw changed();
-      }
+      parts.add(cursor.next().orElseThrow(VersionSender::changed));
     }
     return parts;
   }

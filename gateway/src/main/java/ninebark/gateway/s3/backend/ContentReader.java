@@ -2,33 +2,64 @@ package ninebark.gateway.s3.backend;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.Optional;
 import ninebark.gateway.http.message.ByteSource;
 import ninebark.metadata.Content;
+import ninebark.metadata.ContentSlice;
 import ninebark.metadata.Query;
-import ninebark.metadata.StoredPart;
 import ninebark.storagenode.StripeReader;
+import ninebark.storagenode.UnreadableException;
 
 /**
- * Reads a byte range of one object, which is stored inline, in stripes, or in parts. Parts are
- * looked up while reading. Threads: one.
+ * Reads a byte range of one object, which is stored inline, in stripes, or in parts. The extents of
+ * parts are looked up while reading, a small slice at a time. Threads: one.
  */
 public final class ContentReader implements StripeReader {
-  private static final int PARTS_PER_LOOKUP = 200;
+  /** With full stripes, a download asks the index once for every 128 MiB. */
+  private static final int MAX_SLICE_EXTENTS = 32;
+
+  /** A short range asks for one extent for so many bytes, which allows for short stripes. */
+  private static final int RANGE_BYTES_PER_EXTENT = 1 << 20;
+
+  /** The heap that an extent takes in its largest form, which is that of a remote tier. */
+  private static final int EXTENT_HEAP_BYTES = 400;
 
   private final Backend backend;
   private final Content.Parts content;
-  private final ArrayDeque<StoredPart> nextParts = new ArrayDeque<>();
   private long offset;
   private long remaining;
-  private Optional<StripeReader> part = Optional.empty();
+  private Optional<StripeReader> sliceReader = Optional.empty();
 
   private ContentReader(Backend backend, Content.Parts content, long offset, long length) {
     this.backend = backend;
     this.content = content;
     this.offset = offset;
     this.remaining = length;
+  }
+
+  /**
+   * Returns the most memory that the extents take while {@code length} bytes of this content are
+   * read. The request must reserve it.
+   */
+  public static long extentBytes(Content content, long length) {
+    long count =
+        switch (content) {
+          case Content.Inline _ -> 0;
+          case Content.Striped(var extents) -> extents.size();
+          case Content.Parts _ -> sliceLimit(length);
+        };
+    return count * EXTENT_HEAP_BYTES;
+  }
+
+  private static int sliceLimit(long length) {
+    // Even two bytes can lie in two extents.
+    return (int) Math.min(MAX_SLICE_EXTENTS, 2 + length / RANGE_BYTES_PER_EXTENT);
+  }
+
+  /** Opens {@code length} bytes of a slice, starting at this offset in its object. */
+  public static StripeReader open(Backend backend, ContentSlice slice, long offset, long length)
+      throws IOException {
+    return open(backend, slice.content(), offset - slice.offset(), length);
   }
 
   /** Opens {@code length} bytes starting at {@code offset}. */
@@ -75,55 +106,45 @@ public final class ContentReader implements StripeReader {
   @Override
   public Optional<Piece> next() throws IOException {
     while (true) {
-      if (part.isPresent()) {
-        var piece = part.get().next();
+      if (sliceReader.isPresent()) {
+        var piece = sliceReader.get().next();
         if (piece.isPresent()) {
           return piece;
         }
-        part.get().close();
-        part = Optional.empty();
+        sliceReader.get().close();
+        sliceReader = Optional.empty();
       }
       if (remaining == 0) {
         return Optional.empty();
       }
-      openPart();
+      openSlice();
     }
   }
 
   @Override
   public void prefetch() {
-    part.ifPresent(StripeReader::prefetch);
+    sliceReader.ifPresent(StripeReader::prefetch);
   }
 
-  private void openPart() throws IOException {
-    if (nextParts.isEmpty()) {
-      nextParts.addAll(backend.query(new Query.ReadParts(content, offset, PARTS_PER_LOOKUP)));
-    }
-    var stored = nextParts.poll();
-    if (stored == null) {
-      throw new IOException("content " + content.contentId() + ": found no part at byte " + offset);
-    }
-    long offsetInPart = offset - stored.offset();
-    long count = Math.min(remaining, stored.info().length() - offsetInPart);
-    if (offsetInPart < 0 || count < 0) {
-      throw new IOException(
-          "content " + content.contentId() + ": found a gap between parts at byte " + offset);
-    }
+  private void openSlice() throws IOException {
+    var slice =
+        backend
+            .query(new Query.ReadSlice(content, offset, remaining, sliceLimit(remaining)))
+            .filter(found -> found.end() > offset)
+            .orElseThrow(
+                () ->
+                    new UnreadableException(
+                        "content " + content.contentId() + ": found no part at byte " + offset));
+    long count = Math.min(remaining, slice.end() - offset);
+    sliceReader = Optional.of(open(backend, slice, offset, count));
     offset += count;
     remaining -= count;
-    if (count > 0) {
-      if (stored.content() instanceof Content.Parts) {
-        throw new IOException(
-            "content " + content.contentId() + ": found a part that consists of parts");
-      }
-      part = Optional.of(open(backend, stored.content(), offsetInPart, count));
-    }
   }
 
   @Override
   public void close() {
-    part.ifPresent(StripeReader::close);
-    part = Optional.empty();
+    sliceReader.ifPresent(StripeReader::close);
+    sliceReader = Optional.empty();
   }
 
   /**

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Content;
+import ninebark.metadata.ContentSlice;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.VersionSelector;
@@ -21,23 +22,31 @@ public final class ResumingReader implements StripeReader {
   private final BucketId bucket;
   private final ObjectInfo version;
   private final long end;
-  private final Content first;
+  private final ContentSlice first;
   private StripeReader reader;
   private long offset;
 
   /** The offset at which the version was last looked up again. */
   private OptionalLong resumed = OptionalLong.empty();
 
+  /**
+   * @param first the location of the range when the request began
+   */
   public ResumingReader(
-      Backend backend, BucketId bucket, Query.StoredObject object, long offset, long length)
+      Backend backend,
+      BucketId bucket,
+      ObjectInfo version,
+      ContentSlice first,
+      long offset,
+      long length)
       throws IOException {
     this.backend = backend;
     this.bucket = bucket;
     this.offset = offset;
-    version = object.info();
-    first = object.content();
+    this.version = version;
+    this.first = first;
     end = offset + length;
-    reader = ContentReader.open(backend, object.content(), offset, length);
+    reader = ContentReader.open(backend, first, offset, length);
   }
 
   @Override
@@ -62,12 +71,14 @@ public final class ResumingReader implements StripeReader {
                   found ->
                       found.info().etag().equals(version.etag())
                           && found.info().lastModified().equals(version.lastModified()))
+              .map(found -> ContentSlice.of(found.content(), offset, end - offset))
               .filter(
                   found ->
-                      found.content() instanceof Content.Parts || !found.content().equals(first))
+                      found.content() instanceof Content.Parts
+                          || !found.equals(first.narrow(offset, end - offset, Integer.MAX_VALUE)))
               .orElseThrow(() -> failure);
       var previous = reader;
-      reader = ContentReader.open(backend, now.content(), offset, end - offset);
+      reader = ContentReader.open(backend, now, offset, end - offset);
       resumed = OptionalLong.of(offset);
       previous.close();
       return next();

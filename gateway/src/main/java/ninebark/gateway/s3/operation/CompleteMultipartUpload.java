@@ -7,7 +7,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
@@ -31,6 +30,7 @@ import ninebark.metadata.Checksum.Algorithm;
 import ninebark.metadata.Command;
 import ninebark.metadata.ETag;
 import ninebark.metadata.ObjectInfo;
+import ninebark.metadata.PartCursor;
 import ninebark.metadata.PartInfo;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
@@ -42,7 +42,6 @@ import ninebark.metadata.VersionSelector;
 /** POST /bucket/key?uploadId=U. Copies no data: one command assembles the parts. */
 record CompleteMultipartUpload(Backend backend) implements Operation {
   private static final long MIN_PART_BYTES = 5L << 20;
-  private static final int PARTS_PER_LOOKUP = 1000;
 
   private record RequestedPart(int number, ETag etag, Map<Algorithm, String> checksums) {}
 
@@ -65,7 +64,11 @@ record CompleteMultipartUpload(Backend backend) implements Operation {
           request, completed, checksumsOfCompleted(request, completed), Headers.builder());
     }
     ObjectEncryption.checkRepeated(request, backend, upload.get().headers());
-    var parts = selectParts(requestedParts, storedParts(request, upload.get()), upload.get());
+    var parts =
+        selectParts(
+            requestedParts,
+            PartCursor.of(backend.index(), bucket.id(), upload.get()),
+            upload.get());
     var checksums = checksums(request, upload.get(), parts);
     checkSize(request, parts);
     var lifecycle = LifecycleHeaders.of(request, backend);
@@ -186,27 +189,13 @@ record CompleteMultipartUpload(Backend backend) implements Operation {
     return new RequestedPart(number, new ETag(etag), checksums);
   }
 
-  private Map<Integer, PartInfo> storedParts(S3Request request, Upload upload) throws IOException {
-    var parts = new HashMap<Integer, PartInfo>();
-    int after = 0;
-    while (true) {
-      var page =
-          backend.query(
-              new Query.ListParts(
-                  request.bucket().id(), request.key(), upload.id(), after, PARTS_PER_LOOKUP));
-      page.forEach(part -> parts.put(part.number(), part));
-      if (page.size() < PARTS_PER_LOOKUP) {
-        return parts;
-      }
-      after = page.getLast().number();
-    }
-  }
-
   private static List<PartInfo> selectParts(
-      List<RequestedPart> requestedParts, Map<Integer, PartInfo> storedParts, Upload upload) {
+      List<RequestedPart> requestedParts, PartCursor storedParts, Upload upload)
+      throws IOException {
     var selected = new ArrayList<PartInfo>(requestedParts.size());
     for (var each : requestedParts) {
-      var part = Optional.ofNullable(storedParts.get(each.number()));
+      var part =
+          storedParts.nextAfter(each.number() - 1).filter(next -> next.number() == each.number());
       if (part.isEmpty() || !part.get().etag().equals(each.etag())) {
         throw invalidPart(upload.id(), each.number(), each.etag().value());
       }

@@ -367,6 +367,7 @@ record CopyObject(Backend backend) implements Operation {
                     copy.lock(),
                     body.content()),
                 copy.precondition());
+    request.memory().reserveExtents(ContentReader.extentBytes(source.content(), info.length()));
     BodyWriter.Stored stored;
     try (var bytes =
         new ContentReader.Source(

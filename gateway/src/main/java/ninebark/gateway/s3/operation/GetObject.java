@@ -25,6 +25,7 @@ import ninebark.gateway.s3.parameter.RequestedVersion;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Checksum;
 import ninebark.metadata.Content;
+import ninebark.metadata.ContentSlice;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.PartInfo;
 import ninebark.metadata.Query;
@@ -153,11 +154,14 @@ record GetObject(Backend backend, Optional<ObjectFetcher> fetcher, boolean inclu
       return new S3Response.Body.Buffered(
           all ? bytes : Arrays.copyOfRange(bytes, first, first + (int) range.length()));
     }
+    // The response must not keep the object, which has the extents outside the range too.
+    var info = object.info();
+    var slice = ContentSlice.of(content, range.first(), range.length());
     return new S3Response.Body.Streamed(
         range.length(),
         (offset, length) ->
-            new ResumingReader(backend, bucket, object, range.first() + offset, length),
-        Optional.of(content));
+            new ResumingReader(backend, bucket, info, slice, range.first() + offset, length),
+        Optional.of(slice.content()));
   }
 
   private SelectedRange range(S3Request request, Found found) throws IOException {

@@ -21,6 +21,7 @@ import ninebark.gateway.s3.parameter.ObjectHeaders;
 import ninebark.gateway.s3.parameter.RequestedVersion;
 import ninebark.metadata.Checksum;
 import ninebark.metadata.Content;
+import ninebark.metadata.PartCursor;
 import ninebark.metadata.Query;
 
 /** GET /bucket/key?attributes. */
@@ -98,16 +99,14 @@ record GetObjectAttributes(Backend backend) implements Operation {
 
   private void writeParts(XmlWriter xml, Content.Parts content, int after, int limit)
       throws IOException {
-    // One extra entry shows whether the list is truncated.
-    var parts = backend.query(new Query.ListStoredParts(content, after, limit + 1));
-    boolean truncated = limit > 0 && parts.size() > limit;
-    var page = parts.subList(0, Math.min(limit, parts.size()));
+    var listed = PartCursor.of(backend.index(), content).page(after, limit);
+    var page = listed.parts();
     xml.open("ObjectParts")
         .text("PartsCount", content.count())
         .text("PartNumberMarker", after)
         .text("NextPartNumberMarker", page.isEmpty() ? after : page.getLast().number())
         .text("MaxParts", limit)
-        .text("IsTruncated", truncated);
+        .text("IsTruncated", listed.isTruncated());
     for (var part : page) {
       xml.open("Part").text("PartNumber", part.number()).text("Size", part.length());
       write(xml, part.checksums());

@@ -13,7 +13,7 @@ import ninebark.gateway.s3.parameter.LifecycleHeaders;
 import ninebark.gateway.s3.parameter.NumberParameter;
 import ninebark.gateway.s3.parameter.OwnerElement;
 import ninebark.gateway.s3.parameter.RequestedUpload;
-import ninebark.metadata.Query;
+import ninebark.metadata.PartCursor;
 
 /** GET /bucket/key?uploadId=U. */
 record ListParts(Backend backend) implements Operation {
@@ -24,13 +24,8 @@ record ListParts(Backend backend) implements Operation {
         NumberParameter.number(request.query(), "part-number-marker", 0, Integer.MAX_VALUE)
             .orElse(0);
     var upload = RequestedUpload.find(request, backend);
-    // One extra entry shows whether the list is truncated.
-    var found =
-        backend.query(
-            new Query.ListParts(
-                request.bucket().id(), request.key(), upload.id(), after, limit + 1));
-    boolean truncated = limit > 0 && found.size() > limit;
-    var page = found.subList(0, Math.min(limit, found.size()));
+    var listed = PartCursor.of(backend.index(), request.bucket().id(), upload).page(after, limit);
+    var page = listed.parts();
 
     var xml = XmlWriter.document("ListPartsResult", 1024 + 256 * page.size());
     xml.text("Bucket", request.bucket().name().value())
@@ -39,7 +34,7 @@ record ListParts(Backend backend) implements Operation {
         .text("PartNumberMarker", after)
         .text("NextPartNumberMarker", page.isEmpty() ? 0 : page.getLast().number())
         .text("MaxParts", limit)
-        .text("IsTruncated", truncated);
+        .text("IsTruncated", listed.isTruncated());
     upload
         .checksum()
         .ifPresent(

@@ -17,6 +17,7 @@ import ninebark.gateway.s3.parameter.CopySource;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.parameter.RequestedUpload;
 import ninebark.metadata.Checksum.Algorithm;
+import ninebark.metadata.ContentSlice;
 import ninebark.metadata.Upload;
 
 /** PUT /bucket/key?partNumber=N&amp;uploadId=U with a copy source. */
@@ -24,27 +25,23 @@ record UploadPartCopy(Backend backend) implements Operation {
   private static final Pattern RANGE = Pattern.compile("bytes=(\\d{1,18})-(\\d{1,18})");
   private static final String RANGE_HEADER = "x-amz-copy-source-range";
 
+  /** The range to copy, without the other extents of its object. */
+  private record Source(
+      CopySource.Found found, ObjectEncryption encryption, ByteRange range, ContentSlice slice) {}
+
   @Override
   public S3Response handle(S3Request request) throws IOException {
     int number = RequestedUpload.partNumber(request);
     var upload = RequestedUpload.find(request, backend);
     var encryption = ObjectEncryption.ofPart(request, backend, upload.headers());
-    var source =
-        new KeyLog(backend, request, "REST.COPY.PART_GET", 200).open(CopySource.of(request));
-    var sourceEncryption = ObjectEncryption.toCopy(request, backend, source.info().headers());
-    var range = range(request, source.info().length());
-    if (range.length() > backend.limits().maxPutBytes()) {
-      throw S3Error.INVALID_REQUEST.because(
-          "The specified copy source is larger than the maximum allowable size for a copy source: "
-              + backend.limits().maxPutBytes());
-    }
-
+    var source = findSource(request);
+    var range = source.range();
     BodyWriter.Stored stored;
     try (var bytes =
         new ContentReader.Source(
             ContentReader.open(
-                sourceEncryption.apply(backend),
-                source.content(),
+                source.encryption().apply(backend),
+                source.slice(),
                 range.first(),
                 range.length()))) {
       stored =
@@ -72,6 +69,22 @@ record UploadPartCopy(Backend backend) implements Operation {
         .visibleVersion()
         .ifPresent(text -> headers.add("x-amz-copy-source-version-id", text));
     return S3Response.xml(xml.close("CopyPartResult"), headers.build());
+  }
+
+  private Source findSource(S3Request request) throws IOException {
+    var source =
+        new KeyLog(backend, request, "REST.COPY.PART_GET", 200).open(CopySource.of(request));
+    var sourceEncryption = ObjectEncryption.toCopy(request, backend, source.info().headers());
+    var range = range(request, source.info().length());
+    if (range.length() > backend.limits().maxPutBytes()) {
+      throw S3Error.INVALID_REQUEST.because(
+          "The specified copy source is larger than the maximum allowable size for a copy source: "
+              + backend.limits().maxPutBytes());
+    }
+
+    var slice = ContentSlice.of(source.content(), range.first(), range.length());
+    request.memory().reserveExtents(ContentReader.extentBytes(slice.content(), range.length()));
+    return new Source(source.found(), sourceEncryption, range, slice);
   }
 
   /** Returns the range to copy, which must lie within the source; by default all of it. */

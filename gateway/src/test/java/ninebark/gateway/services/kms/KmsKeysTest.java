@@ -83,6 +83,9 @@ class KmsKeysTest {
     public void reserveTree(int documentBytes) {}
 
     @Override
+    public void reserveExtents(long bytes) {}
+
+    @Override
     public void close() {}
   }
 
