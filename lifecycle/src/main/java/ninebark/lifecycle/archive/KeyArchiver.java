@@ -17,6 +17,7 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.Content;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.PartCursor;
 import ninebark.metadata.PartInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.VersionId;
@@ -162,19 +163,15 @@ final class KeyArchiver {
 
   private boolean uploadParts(LargeUploads.Pieces pieces, Content.Parts parts, int finished)
       throws IOException {
-    for (int after = finished; ; ) {
-      var page = source.index().query(new Query.ListStoredParts(parts, after, PAGE));
-      if (page.isEmpty()) {
-        return true;
-      }
-      for (var info : page) {
-        if (!uploadPieces(pieces, info.number(), contentOf(parts, info))) {
-          pieces.setFinishedPart(after);
-          return false;
-        }
-        after = info.number();
+    var cursor = PartCursor.of(source.index(), parts);
+    for (var next = cursor.nextAfter(finished); next.isPresent(); next = cursor.next()) {
+      int number = next.get().number();
+      if (!uploadPieces(pieces, number, contentOf(parts, next.get()))) {
+        pieces.setFinishedPart(number - 1);
+        return false;
       }
     }
+    return true;
   }
 
   private boolean uploadPieces(LargeUploads.Pieces pieces, int part, Content content)
@@ -287,17 +284,11 @@ final class KeyArchiver {
   private void addParts(
       CatalogKey key, VersionId id, Content.Parts parts, Optional<LargeUploads.Pieces> pieces)
       throws IOException {
-    for (int count = 0, after = 0; count < parts.count(); ) {
-      var page = source.index().query(new Query.ListStoredParts(parts, after, PAGE));
-      if (page.isEmpty()) {
-        throw changed();
-      }
-      for (var info : page) {
-        var blobs = blobs(contentOf(parts, info), pieces, info.number());
-        run.add(new CatalogEntry(key, new Item.Part(id, info, blobs)));
-      }
-      count += page.size();
-      after = page.getLast().number();
+    var cursor = PartCursor.of(source.index(), parts);
+    for (int count = 0; count < parts.count(); count++) {
+      var info = cursor.next().orElseThrow(KeyArchiver::changed);
+      var blobs = blobs(contentOf(parts, info), pieces, info.number());
+      run.add(new CatalogEntry(key, new Item.Part(id, info, blobs)));
     }
   }
 

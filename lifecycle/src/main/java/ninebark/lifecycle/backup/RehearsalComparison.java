@@ -22,6 +22,7 @@ import ninebark.metadata.Content;
 import ninebark.metadata.EncryptionHeaders;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.PartCursor;
 import ninebark.metadata.Query;
 import ninebark.metadata.ReplicationMark;
 import ninebark.metadata.VersionListing;
@@ -281,10 +282,9 @@ final class RehearsalComparison {
           }
         }
         case Content.Parts parts -> {
-          for (int count = 0, number = 0; count < parts.count(); count++) {
-            var next = store.index().query(new Query.ListStoredParts(parts, number, 1));
-            number =
-                next.stream().findFirst().orElseThrow(() -> new IOException("it is gone")).number();
+          var cursor = PartCursor.of(store.index(), parts);
+          for (int count = 0; count < parts.count(); count++) {
+            int number = cursor.next().orElseThrow(() -> new IOException("it is gone")).number();
             var part = store.index().query(new Query.ReadPart(parts, number));
             add(part.orElseThrow(() -> new IOException("it is gone")).content(), decrypts, digest);
           }

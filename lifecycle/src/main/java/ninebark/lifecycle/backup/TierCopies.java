@@ -1,10 +1,13 @@
 package ninebark.lifecycle.backup;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.Catalog;
 import ninebark.lifecycle.archive.CatalogEntry;
@@ -22,13 +25,17 @@ import ninebark.storagenode.provider.ReadRefusedException;
  * Finds the stripes of a backup in the tiers that were taken over, so that they can stay there.
  *
  * <p>A backup and a tier store the same bytes under the same id of their encryption. Their catalogs
- * have the same order, so each tier's catalog is read once, beside that of the backup, and only the
- * stripes of one key are in memory.
+ * have the same order, so each tier's catalog is read once, beside that of the backup, and only a
+ * window of the stripes of one key is in memory. If the tier lacks a stripe of a key that is larger
+ * than the window, the search passes the later stripes of that key, and the backup supplies them.
  *
  * <p>A tier has no Object Lock, so the provider's key can change its packs without changing their
  * lengths. Only reading a stripe shows that, and the backup then supplies it. Threads: one.
  */
 final class TierCopies {
+  /** The stripes that are kept before the current part. They take about 10 MB. */
+  private static final int WINDOW = 20_000;
+
   private final Map<String, Cursor> tiers = new HashMap<>();
   private final boolean verifies;
   private long damagedCount;
@@ -65,10 +72,9 @@ final class TierCopies {
     if (tier == null) {
       return VersionImport.RemoteData.NONE;
     }
-    var copies = tier.copiesOf(key);
+    tier.select(key);
     return blobs -> {
-      List<Extent> found =
-          blobs.stream().flatMap(blob -> blob.stripe().map(copies::get).stream()).toList();
+      var found = tier.copiesOf(blobs);
       if (found.size() < blobs.size()) {
         return Optional.empty();
       }
@@ -104,7 +110,7 @@ final class TierCopies {
     private final Catalog catalog;
     private final PackSizes packs;
     private Optional<CatalogKey> position = Optional.empty();
-    private Map<StoredForm, Extent> copies = Map.of();
+    private final SequencedMap<StoredForm, Extent> window = new LinkedHashMap<>();
 
     Cursor(String tier, Archive archive, Catalog catalog, PackSizes packs) {
       this.archive = archive;
@@ -113,26 +119,41 @@ final class TierCopies {
       this.packs = packs;
     }
 
-    Map<StoredForm, Extent> copiesOf(CatalogKey key) throws IOException {
+    void select(CatalogKey key) throws IOException {
       if (!position.equals(Optional.of(key))) {
         position = Optional.of(key);
-        copies = new HashMap<>();
+        window.clear();
         catalog.select(new BucketId(key.bucket()), key.key());
-        for (var entry = next(key); entry.isPresent(); entry = next(key)) {
-          entry.get().item().blobs().forEach(this::add);
+      }
+    }
+
+    /** Returns the copies of those blobs that the tier has in complete packs. */
+    List<Extent> copiesOf(List<CatalogEntry.Blob> blobs) throws IOException {
+      var copies = new ArrayList<Extent>();
+      for (var blob : blobs) {
+        if (blob.stripe().isPresent()) {
+          find(blob.stripe().get())
+              .filter(copy -> packs.find(copy.stripe()).orElse(0) >= PackRange.of(copy).end())
+              .ifPresent(copies::add);
         }
       }
       return copies;
     }
 
-    private Optional<CatalogEntry> next(CatalogKey key) throws IOException {
-      return catalog.nextIf(entry -> entry.key().equals(key));
-    }
-
-    private void add(CatalogEntry.Blob blob) {
-      if (packs.find(blob.range().pack()).orElse(0) >= blob.range().end()) {
-        blob.stripe().ifPresent(form -> copies.put(form, blob.in(tier)));
+    private Optional<Extent> find(StoredForm stripe) throws IOException {
+      while (!window.containsKey(stripe)) {
+        var entry = catalog.nextIf(next -> next.key().equals(position.orElseThrow()));
+        if (entry.isEmpty()) {
+          return Optional.empty();
+        }
+        while (window.size() > WINDOW) {
+          window.pollFirstEntry();
+        }
+        for (var blob : entry.get().item().blobs()) {
+          blob.stripe().ifPresent(form -> window.put(form, blob.in(tier)));
+        }
       }
+      return Optional.of(window.get(stripe));
     }
   }
 }

@@ -13,7 +13,7 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.Command.LifecycleTarget;
 import ninebark.metadata.Index;
-import ninebark.metadata.PartInfo;
+import ninebark.metadata.PartCursor;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.StoreClock;
@@ -149,10 +149,10 @@ public final class AbandonedUploads implements Worker.Owner, AutoCloseable {
     var lastActive = upload.initiated();
     int partCount = 0;
     long bytes = 0;
-    for (int after = 0; !lastActive.isAfter(limit); ) {
-      List<PartInfo> parts =
-          index.query(new Query.ListParts(bucket.id(), upload.key(), upload.id(), after, PAGE));
-      if (parts.isEmpty()) {
+    var parts = PartCursor.of(index, bucket.id(), upload);
+    while (!lastActive.isAfter(limit)) {
+      var next = parts.next();
+      if (next.isEmpty()) {
         return Optional.of(
             new Abandoned(
                 bucket.name().value(),
@@ -162,12 +162,10 @@ public final class AbandonedUploads implements Worker.Owner, AutoCloseable {
                 partCount,
                 bytes));
       }
-      for (var part : parts) {
-        lastActive = part.lastModified().isAfter(lastActive) ? part.lastModified() : lastActive;
-        partCount++;
-        bytes += part.length();
-      }
-      after = parts.getLast().number();
+      var part = next.get();
+      lastActive = part.lastModified().isAfter(lastActive) ? part.lastModified() : lastActive;
+      partCount++;
+      bytes += part.length();
     }
     return Optional.empty();
   }

@@ -19,6 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -41,6 +42,7 @@ import ninebark.metadata.LifecycleCandidate.Kind;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.PartCursor;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
@@ -88,8 +90,6 @@ public final class TransitionWorker {
 
   /** Each transition has a thread. */
   private static final int MAX_AT_ONCE = 256;
-
-  private static final int PARTS_PER_LOOKUP = 200;
 
   /** Interval for waiting until another transition of the same version has ended. */
   private static final long POLL_NANOS = 20_000_000;
@@ -355,16 +355,15 @@ public final class TransitionWorker {
                   isLeaving));
         }
         case Content.Parts stored -> {
-          var parts = parts(stored, info.length());
-          var extents = parts.stream().flatMap(part -> extents(part).stream()).toList();
-          if (extents.size() > MAX_EXTENTS) {
-            yield isLeaving && !isInOtherTier(extents)
+          var parts = partsForOneCommand(stored);
+          if (parts.isEmpty()) {
+            yield isLeaving && !hasRowInOtherTier()
                 ? keepData(new NewLocation.Unchanged())
                 : movePartByPart(stored);
           }
-          yield mayStay(extents)
+          yield mayStay(parts.get().stream().flatMap(part -> extents(part).stream()).toList())
               ? keepData(new NewLocation.Unchanged())
-              : submit(copy(stored.contentId(), parts));
+              : submit(copy(stored.contentId(), parts.get()));
         }
       };
     }
@@ -399,8 +398,7 @@ public final class TransitionWorker {
               var part =
                   index
                       .query(new Query.ReadPart(content, number))
-                      .orElseThrow(
-                          () -> new IOException("the object was replaced while it was being read"));
+                      .orElseThrow(TransitionWorker::replaced);
               var copy =
                   copy(
                       row.extents(),
@@ -462,6 +460,20 @@ public final class TransitionWorker {
                   });
     }
 
+    /** Looks at all parts, because an interrupted attempt has moved only the first ones. */
+    private boolean hasRowInOtherTier() throws IOException {
+      var found = new AtomicBoolean();
+      var version = new Query.VersionName(request.key(), request.target().version());
+      VersionExtents.forEach(
+          index,
+          bucket.id(),
+          List.of(version),
+          0,
+          found::get,
+          (_, _, row) -> found.set(found.get() || isInOtherTier(row.extents())));
+      return found.get();
+    }
+
     private Result keepData(NewLocation location) throws IOException {
       return request.isReencoding() ? new Result.Unchanged() : submit(location);
     }
@@ -486,23 +498,23 @@ public final class TransitionWorker {
       return new Result.Responded(reply);
     }
 
-    /**
-     * Returns the parts of the object. Stops early when there are too many stripes for one command.
-     */
-    private List<StoredPart> parts(Content.Parts content, long length) throws IOException {
+    /** Returns the parts of the object; empty if they have too many extents for one command. */
+    private Optional<List<StoredPart>> partsForOneCommand(Content.Parts content)
+        throws IOException {
       var parts = new ArrayList<StoredPart>();
-      long offset = 0;
-      int count = 0;
-      while (offset < length && count <= MAX_EXTENTS) {
-        var page = index.query(new Query.ReadParts(content, offset, PARTS_PER_LOOKUP));
-        if (page.isEmpty()) {
-          throw new IOException("the object was replaced while it was being read");
+      var cursor = PartCursor.of(index, content);
+      for (int extentCount = 0; parts.size() < content.count(); ) {
+        int number = cursor.next().orElseThrow(TransitionWorker::replaced).number();
+        parts.add(
+            index
+                .query(new Query.ReadPart(content, number))
+                .orElseThrow(TransitionWorker::replaced));
+        extentCount += extents(parts.getLast()).size();
+        if (extentCount > MAX_EXTENTS) {
+          return Optional.empty();
         }
-        parts.addAll(page);
-        count += page.stream().mapToInt(part -> extents(part).size()).sum();
-        offset = page.getLast().offset() + page.getLast().info().length();
       }
-      return parts;
+      return Optional.of(parts);
     }
 
     private static List<Extent> extents(StoredPart part) {
@@ -677,6 +689,10 @@ public final class TransitionWorker {
         throw new IOException("copy: found MD5 " + found + ", expected the ETag " + md5.value());
       }
     }
+  }
+
+  private static IOException replaced() {
+    return new IOException("the object was replaced while it was being read");
   }
 
   private static MessageDigest md5() {

@@ -101,7 +101,10 @@ final class Offload {
     var catalog = new Catalog(archive, runs, _ -> isComplete = false);
     while (catalog.peek().isPresent()) {
       var bucket = new BucketId(catalog.peek().orElseThrow().key().bucket());
-      var moves = moves(bucket, nextBatch(catalog, bucket));
+      // A huge version takes many batches, and none of them reads the parts of the others.
+      int firstPart =
+          catalog.peek().orElseThrow().item() instanceof Item.Part part ? part.info().number() : 0;
+      var moves = moves(bucket, nextBatch(catalog, bucket, firstPart > 0), firstPart);
       if (!moves.isEmpty() && new RestoreHold(index).isHeld().test(bucket)) {
         isComplete = false;
         continue;
@@ -120,12 +123,21 @@ final class Offload {
     return isComplete && damaged.isEmpty();
   }
 
-  /** Returns the remote extents of the next versions of a bucket. */
+  /**
+   * Returns the remote extents of the next versions of a bucket.
+   *
+   * @param continuesParts true if the batch begins among the parts of a version, and so must end
+   *     with them
+   */
   private Map<Query.VersionName, Map<StoredForm, Extent>> nextBatch(
-      Catalog catalog, BucketId bucket) throws IOException {
+      Catalog catalog, BucketId bucket, boolean continuesParts) throws IOException {
     var batch = new LinkedHashMap<Query.VersionName, Map<StoredForm, Extent>>();
     for (int count = 0; count < BATCH_BLOBS; ) {
-      var entry = catalog.nextIf(next -> next.key().bucket() == bucket.value());
+      var entry =
+          catalog.nextIf(
+              next ->
+                  next.key().bucket() == bucket.value()
+                      && (!continuesParts || next.item() instanceof Item.Part));
       if (entry.isEmpty()) {
         break;
       }
@@ -157,7 +169,8 @@ final class Offload {
     };
   }
 
-  private List<Move> moves(BucketId bucket, Map<Query.VersionName, Map<StoredForm, Extent>> batch)
+  private List<Move> moves(
+      BucketId bucket, Map<Query.VersionName, Map<StoredForm, Extent>> batch, int firstPart)
       throws IOException {
     // Copies that share a row would move it twice.
     var moves = new LinkedHashMap<List<Object>, Move>();
@@ -165,6 +178,8 @@ final class Offload {
         index,
         bucket,
         List.copyOf(batch.keySet()),
+        firstPart,
+        () -> batch.values().stream().allMatch(Map::isEmpty),
         (version, holder, row) -> {
           for (var from : row.extents()) {
             var to = batch.get(version).remove(StoredForm.of(from));

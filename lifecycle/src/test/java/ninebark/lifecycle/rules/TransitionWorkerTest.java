@@ -300,7 +300,9 @@ class TransitionWorkerTest {
 
     assertThat(find().info().storageClass()).isEqualTo("GLACIER_IR");
     assertThat(stripes.count()).as("the first part is not copied again").isEqualTo(2 * count);
-    for (var part : index.query(new Query.ReadParts((Content.Parts) find().content(), 0, 9))) {
+    for (int number = 1; number <= 3; number++) {
+      var part =
+          index.query(new Query.ReadPart((Content.Parts) find().content(), number)).orElseThrow();
       var extents = ((Content.Striped) part.content()).extents();
       assertThat(extents).allMatch(extent -> extent.group().value() == COLD.k());
       assertThat(stripes.content(extents)).isEqualTo(bytes);
