@@ -20,12 +20,16 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.failure.Failures;
 
-/** The admin endpoint {@code GET /explain/object?bucket=...&key=...[&version=...]}. */
+/**
+ * The admin endpoint {@code GET /explain/object?bucket=...&key=...[&version=...][&stripes=...]}.
+ * The last parameter lowers the number of stripes that are examined.
+ */
 public final class ExplainEndpoints {
   static final String OBJECT = "/explain/object";
   static final String BUCKET = "bucket";
   static final String KEY = "key";
   static final String VERSION = "version";
+  private static final String STRIPES = "stripes";
 
   private ExplainEndpoints() {}
 
@@ -55,9 +59,18 @@ public final class ExplainEndpoints {
     if (version.isEmpty()) {
       return Response.error(404, "there is no such version");
     }
+    var stripes = request.parameter(STRIPES);
+    if (stripes.filter(text -> !text.matches("[1-9][0-9]{0,8}")).isPresent()) {
+      return Response.error(
+          400, "%s: found '%s', expected a positive number".formatted(STRIPES, stripes.get()));
+    }
+    int limit =
+        Math.min(
+            stripes.map(Integer::parseInt).orElse(Integer.MAX_VALUE), ObjectExplainer.MAX_STRIPES);
     try {
       var result =
-          explainer.explain(new BucketName(bucket.get()), new ObjectKey(key.get()), version.get());
+          explainer.explain(
+              new BucketName(bucket.get()), new ObjectKey(key.get()), version.get(), limit);
       return switch (result) {
         case ObjectExplainer.Result.Found(var object) -> Response.json(object);
         case ObjectExplainer.Result.NotFound(var reason) -> Response.error(404, reason);

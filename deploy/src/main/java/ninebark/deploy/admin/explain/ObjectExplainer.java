@@ -9,13 +9,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import ninebark.deploy.admin.buckets.ObjectBytes;
 import ninebark.deploy.admin.explain.ObjectView.Shard;
 import ninebark.deploy.admin.explain.ObjectView.State;
 import ninebark.deploy.admin.explain.ObjectView.Stripe;
 import ninebark.deploy.admin.lifecycle.NextAction;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;
+import ninebark.metadata.Content;
+import ninebark.metadata.ContentSlice;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
@@ -43,7 +44,7 @@ record ObjectExplainer(
     boolean hasLocalDisks,
     NextAction next) {
   /** Only the first stripes of larger objects are examined. */
-  private static final int MAX_STRIPES = 2_000;
+  static final int MAX_STRIPES = 2_000;
 
   sealed interface Result {
     record Found(ObjectView object) implements Result {}
@@ -51,14 +52,18 @@ record ObjectExplainer(
     record NotFound(String reason) implements Result {}
   }
 
-  Result explain(BucketName bucket, ObjectKey key, VersionSelector version) throws IOException {
+  /**
+   * @param limit the most extents to examine, from the beginning of the object
+   */
+  Result explain(BucketName bucket, ObjectKey key, VersionSelector version, int limit)
+      throws IOException {
     var found = index.query(new Query.FindBucket(bucket));
     if (found.isEmpty()) {
       return new Result.NotFound("there is no bucket " + bucket.value());
     }
     return switch (index.query(new Query.ReadObject(found.get().id(), key, version))) {
       case Query.Lookup.Hit<Query.StoredObject>(var object) ->
-          new Result.Found(explain(found.get(), object));
+          new Result.Found(explain(found.get(), object, limit));
       case Query.Lookup.DeleteMarker<Query.StoredObject>(var marker, var since) ->
           new Result.NotFound("version " + marker.text() + " is a delete marker of " + since);
       case Query.Lookup.NoSuchKey<Query.StoredObject>() ->
@@ -68,8 +73,38 @@ record ObjectExplainer(
     };
   }
 
-  private ObjectView explain(Bucket bucket, Query.StoredObject found) throws IOException {
-    var content = ObjectBytes.of(index, found);
+  /**
+   * The location of the first bytes of an object.
+   *
+   * @param length the number of these bytes; those that no extent has are stored in the index
+   */
+  private record Beginning(List<Extent> extents, long length) {}
+
+  private Beginning beginning(Query.StoredObject object, int limit) throws IOException {
+    var extents = new ArrayList<Extent>();
+    long offset = 0;
+    while (offset < object.info().length() && extents.size() < limit) {
+      long rest = object.info().length() - offset;
+      var slice =
+          object.content() instanceof Content.Parts parts
+              ? index
+                  .query(new Query.ReadSlice(parts, offset, rest, limit - extents.size()))
+                  .orElseThrow(() -> new IOException("the object was replaced in the meantime"))
+              : new ContentSlice(0, object.content()).narrow(offset, rest, limit);
+      if (slice.end() <= offset) {
+        throw new IOException("the index has no location for byte " + offset + " of the object");
+      }
+      if (slice.content() instanceof Content.Striped(var more)) {
+        extents.addAll(more);
+      }
+      offset = slice.end();
+    }
+    return new Beginning(extents, offset);
+  }
+
+  private ObjectView explain(Bucket bucket, Query.StoredObject found, int limit)
+      throws IOException {
+    var content = beginning(found, limit);
     Map<Integer, PlacementGroup> groups = new HashMap<>();
     map.get().groups().forEach(group -> groups.put(group.id().value(), group));
     Map<DiskId, DiskLocation> locations = new HashMap<>();
@@ -84,12 +119,18 @@ record ObjectExplainer(
             bytesByTier.merge(remote.tier(), (long) extent.length(), Long::sum);
       }
     }
-    for (var extent : local.subList(0, Math.min(MAX_STRIPES, local.size()))) {
+    // The members of a pack have the same shards, so their labels are read only once.
+    var shardsByStripe = new HashMap<Extent, List<Shard>>();
+    for (var extent : local) {
       var group = groups.get(extent.group().value());
       if (group == null) {
         throw new IOException(extent.group() + ": not found in the cluster map");
       }
-      stripes.add(stripe(extent, group, locations));
+      var whole = extent.wholeStripe();
+      if (!shardsByStripe.containsKey(whole)) {
+        shardsByStripe.put(whole, shards(extent, group, locations));
+      }
+      stripes.add(stripe(extent, group, shardsByStripe.get(whole)));
     }
     var info = found.info();
     return new ObjectView(
@@ -102,12 +143,13 @@ record ObjectExplainer(
         info.restore().map(Restore::ready),
         info.restore().map(Restore::expires),
         next.of(bucket, info.key(), info.version()),
-        content.inlineBytes(),
+        content.length() - Extent.length(content.extents()),
         bytesByTier,
         local.size(),
         ObjectView.LostWith.of(stripes),
         stripes,
-        remainingDrives(stripes, map.get().domains().with(List.copyOf(locations.values()))));
+        remainingDrives(stripes, map.get().domains().with(List.copyOf(locations.values()))),
+        Optional.of(content.length()).filter(examined -> examined < info.length()));
   }
 
   private static Optional<Integer> remainingDrives(List<Stripe> stripes, FailureDomains tree) {
@@ -125,10 +167,9 @@ record ObjectExplainer(
         .min(Comparator.naturalOrder());
   }
 
-  private Stripe stripe(Extent extent, PlacementGroup group, Map<DiskId, DiskLocation> locations)
-      throws IOException {
+  private List<Shard> shards(
+      Extent extent, PlacementGroup group, Map<DiskId, DiskLocation> locations) throws IOException {
     List<Shard> shards = new ArrayList<>();
-    int readable = 0;
     int stored = extent.storedDataShardCount();
     for (int shard = 0; shard < group.scheme().n(); shard++) {
       var disk = group.disks().get(shard);
@@ -147,9 +188,17 @@ record ObjectExplainer(
       if (location == null) {
         throw new IOException("disk " + disk + ": not found in the cluster map");
       }
-      readable += state == State.STORED || state == State.IMPLICIT ? 1 : 0;
       shards.add(new Shard(shard, disk.toString(), location.node(), location.az(), state));
     }
+    return shards;
+  }
+
+  private static Stripe stripe(Extent extent, PlacementGroup group, List<Shard> shards) {
+    int readable =
+        (int)
+            shards.stream()
+                .filter(shard -> shard.state() == State.STORED || shard.state() == State.IMPLICIT)
+                .count();
     return new Stripe(
         extent.stripe().toString(),
         group.id().toString(),

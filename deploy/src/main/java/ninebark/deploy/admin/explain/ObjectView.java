@@ -16,13 +16,15 @@ import ninebark.storagenode.units.Amounts;
  *
  * @param restoredFrom for an archived object with a temporary copy, when the copy is available
  * @param inlineBytes bytes that are stored in the index
- * @param stripeCount all stripes of the object on the disks
- * @param stripes the first stripes, which were examined
+ * @param stripeCount the number of examined stripes on the disks
+ * @param stripes these stripes
  * @param hasLocalDisks true if all disks are in the server that responds. Their nodes and AZs are
  *     then only names
  * @param lostWith the smallest sets of disks, nodes and AZs whose loss makes the object unreadable;
  *     empty for an object without stripes
  * @param remainingDrives the physical drives that may fail now; empty if no disks share a drive
+ * @param examinedBytes present if only so many bytes at the beginning of the object were examined.
+ *     All locations and redundancies then describe these bytes
  */
 record ObjectView(
     String bucket,
@@ -39,7 +41,8 @@ record ObjectView(
     int stripeCount,
     Optional<LostWith> lostWith,
     List<Stripe> stripes,
-    Optional<Integer> remainingDrives) {
+    Optional<Integer> remainingDrives,
+    Optional<Long> examinedBytes) {
   private static final int MAX_PRINTED_STRIPES = 50;
   private static final int ID_CHARS = 8;
 
@@ -109,6 +112,11 @@ record ObjectView(
             text.append(
                 "next lifecycle action: %s at %s by rule %s%n"
                     .formatted(next.action(), next.at(), next.rule())));
+    examinedBytes.ifPresent(
+        examined ->
+            text.append(
+                "only the first %s were examined and are described below; 'ninebark status' covers all data%n"
+                    .formatted(Amounts.bytes(examined))));
     bytesByTier.forEach(
         (tier, remote) ->
             text.append(

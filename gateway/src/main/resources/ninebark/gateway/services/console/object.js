@@ -188,13 +188,17 @@ function Versions({bucket, name, mayPut, mayDelete, onChange}) {
   </section>`;
 }
 
+/** The page of a large object examines only so many stripes, because each costs a read on all its disks. */
+const EXAMINED_STRIPES = 64;
+
 /** Where the shards are, and which failures would lose the object. */
 function Placement({bucket, name, versionId}) {
-  const found = useData(() => admin('/explain/object', {bucket, key: name, version: versionId}), [bucket, name, versionId]);
+  const found = useData(() => admin('/explain/object', {bucket, key: name, version: versionId, stripes: EXAMINED_STRIPES}), [bucket, name, versionId]);
   return html`<section class="panel"><h2>Where it is stored</h2><${Loaded} from=${found}>${object => html`
     <p>${object.nextAction
       ? html`Next <a href=${link('buckets', [bucket], {tab: 'lifecycle'})}>lifecycle action</a>: <strong>${object.nextAction.action}</strong> at ${time(object.nextAction.at)}, by the rule ${object.nextAction.rule}.`
       : html`No <a href=${link('buckets', [bucket], {tab: 'lifecycle'})}>lifecycle rule</a> will change it.`}</p>
+    ${object.examinedBytes > 0 && html`<p>The object is large, so the following describes only its first ${bytes(object.examinedBytes)}.</p>`}
     ${Object.entries(object.bytesByTier).map(([tier, size]) => html`<p>${bytes(size)} are in the remote tier ${tier}, which keeps one copy at its provider.</p>`)}
     ${object.stripeCount === 0
       ? Object.keys(object.bytesByTier).length === 0 && html`<p>The object is small: its ${bytes(object.inlineBytes)} are stored in the index, on all its replicas.</p>`
