@@ -18,8 +18,6 @@ import ninebark.storagenode.GroupId;
  * @param mapEpoch the epoch of the cluster map from which the groups were chosen
  */
 public record ClosedGroups(long mapEpoch, List<GroupId> groups) {
-  /** The first feature level at which groups can be closed. */
-  public static final int LEVEL = 2;
 
   public static final ClosedGroups NONE = new ClosedGroups(0, List.of());
 

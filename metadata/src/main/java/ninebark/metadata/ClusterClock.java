@@ -35,7 +35,7 @@ public record ClusterClock(long millis, long beforeJump, long afterJump, long co
         : advancedTo(Math.max(millis, date));
   }
 
-  /** Returns the clock after a log entry that has only a date, as before feature level 3. */
+  /** Returns the clock after a log entry that has only a date. */
   public ClusterClock advancedTo(long stamp) {
     if (millis > 0 && stamp - millis > JUMP_MILLIS) {
       // After several jumps, only the time before the first one is certainly correct.

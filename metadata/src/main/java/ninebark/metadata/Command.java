@@ -14,7 +14,6 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeId;
-import ninebark.storagenode.record.Since;
 
 /**
  * A change of the index. Raft replicates it, and the state machine applies it. The state machine
@@ -232,7 +231,6 @@ public sealed interface Command<R extends Reply> {
    * @param id the same for all parts of a change
    * @param part counts from 0
    */
-  @Since(CurrentClusterMap.DELTA_LEVEL)
   record ChangeClusterMap(UUID id, int part, boolean isLast, ClusterMapDelta delta)
       implements Root<Reply.PublishClusterMap> {}
 
@@ -243,7 +241,6 @@ public sealed interface Command<R extends Reply> {
    * @param groups the groups of the gaps as they were at {@code knownEpoch}, which spares the state
    *     machine from reading the whole map
    */
-  @Since(CurrentClusterMap.GAPS_LEVEL)
   record ReportGaps(long knownEpoch, List<PlacementGroup> groups, Map<GroupId, Set<ShardSet>> gaps)
       implements Root<Reply.Done> {}
 
@@ -258,31 +255,30 @@ public sealed interface Command<R extends Reply> {
    * show a later one. The GC watermark then applies to this time, so that orphans from a clock that
    * was years ahead need not be kept for years.
    */
-  @Since(StoreTime.LEVEL)
   record RedateStripes(List<StripeId> stripes, long createdMillis) implements Root<Reply.Done> {}
 
   /**
    * Sets, in every partition, the placement groups in which no new stripe may be committed. A
    * command with such a stripe gets the same reply as one with a stripe below the GC watermark.
    */
-  @Since(ClosedGroups.LEVEL)
   record CloseGroups(ClosedGroups closed) implements Root<Reply.Done> {}
 
-  /** Records the feature level that all replicas support. It never falls. */
+  /**
+   * Records the feature level that all replicas support. It never falls. In a new store, the
+   * command also begins the {@link Ledger}.
+   */
   record RaiseFeatureLevel(long level) implements Root<Reply.Done> {}
 
   /**
    * Gives the index its first time. If it has a time already, the command does nothing, but its log
    * entry advances that time like any other.
    */
-  @Since(StoreTime.LEVEL)
   record RecordTime(StoreTime first) implements Root<Reply.Done> {}
 
   /**
    * Sets the store's time to that of the wall clocks, if they still show about the date that an
    * operator has checked.
    */
-  @Since(StoreTime.LEVEL)
   record ConfirmDate(Instant shown) implements Root<Reply.ConfirmDate> {}
 
   /**
@@ -308,7 +304,7 @@ public sealed interface Command<R extends Reply> {
     }
   }
 
-  /** Replaces a report unconditionally. {@link Reports} sends it only below feature level 3. */
+  /** Replaces a report unconditionally. Only older log entries have it; use {@link Reports}. */
   record SaveReport(Report report) implements Root<Reply.Done> {}
 
   /**
@@ -318,7 +314,6 @@ public sealed interface Command<R extends Reply> {
    * @param expected for each prefix of names, the {@link Report#digest} of all reports with it
    * @param changes an empty text deletes its report
    */
-  @Since(Reports.LEVEL)
   record ChangeReports(Map<String, String> expected, List<Report> changes)
       implements Root<Reply.ChangeReports> {}
 
@@ -336,15 +331,14 @@ public sealed interface Command<R extends Reply> {
 
   /**
    * Begins the {@link Ledger} of one partition, and adds the next rows that are older than the
-   * ledger. It has no effect once the ledger is complete.
+   * ledger. It has no effect once the ledger is complete. Only the log entries of earlier releases
+   * have this command.
    *
    * @param rowCount the number of rows and extents to add
    */
-  @Since(Ledger.LEVEL)
   record BuildLedger(int rowCount) implements Root<Reply.Done> {}
 
   /** Removes entries from the re-encoding queue of one partition. */
-  @Since(Ledger.LEVEL)
   record RemoveQueuedVersions(List<Ledger.QueuedVersion> entries) implements Root<Reply.Done> {
     public RemoveQueuedVersions {
       entries = List.copyOf(entries);

@@ -1,7 +1,6 @@
 package ninebark.metadata;
 
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -17,22 +16,15 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.placement.ClusterMapChange;
 import ninebark.storagenode.placement.Relocation;
-import ninebark.storagenode.placement.ShardVerification;
 
 /**
  * The newest cluster map that this process knows, and the way to change it.
  *
- * <p>From feature level 2 on, only differences travel between this process and the index. Before,
- * each change sends the whole map.
+ * <p>Only differences travel between this process and the index.
  *
  * <p>Threads: safe for any number. Invariant: the epoch never falls.
  */
 public final class CurrentClusterMap implements Supplier<ClusterMap> {
-  /** The first feature level at which the index stores changes of the map. */
-  public static final int DELTA_LEVEL = 2;
-
-  /** The first feature level at which the index adds gaps to the map itself. */
-  public static final int GAPS_LEVEL = 3;
 
   /** The most disks, and the most groups, in one command. They take less than half of its limit. */
   private static final int MAX_PART_ENTRIES = 500;
@@ -42,9 +34,6 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
 
   private final Index index;
   private volatile ClusterMap newest;
-
-  /** A lower bound, because the feature level never falls. */
-  private volatile long knownLevel;
 
   public CurrentClusterMap(Index index, ClusterMap first) {
     this.index = index;
@@ -58,25 +47,13 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
 
   public ClusterMap refresh() throws IOException {
     var known = newest;
-    var changes =
-        hasLevel(DELTA_LEVEL)
-            ? index.query(new Query.ListClusterMapChanges(known.epoch()))
-            : Optional.<List<ClusterMapDelta>>empty();
+    var changes = index.query(new Query.ListClusterMapChanges(known.epoch()));
     if (changes.isPresent()) {
       advance(ClusterMapDelta.apply(known, changes.get()));
     } else {
       index.query(new Query.ReadNewerClusterMap(known.epoch())).ifPresent(this::advance);
     }
     return newest;
-  }
-
-  private boolean hasLevel(int level) throws IOException {
-    if (knownLevel >= level) {
-      return true;
-    }
-    long current = index.query(new Query.ReadFeatureLevel());
-    knownLevel = current;
-    return current >= level;
   }
 
   /**
@@ -86,14 +63,6 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
    */
   public static Reply.PublishClusterMap publish(
       Index index, Optional<ClusterMap> before, ClusterMap after) throws IOException {
-    return new CurrentClusterMap(index, after).publish(before, after);
-  }
-
-  private Reply.PublishClusterMap publish(Optional<ClusterMap> before, ClusterMap after)
-      throws IOException {
-    if (!hasLevel(DELTA_LEVEL)) {
-      return index.submit(new Command.PublishClusterMap(after));
-    }
     var parts = ClusterMapDelta.between(before, after).split(MAX_PART_ENTRIES);
     var id = UUID.randomUUID();
     for (int part = 0; ; part++) {
@@ -107,15 +76,6 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
 
   /** Records that stripes lack these sets of shards. Groups that no longer exist are ignored. */
   public void reportGaps(Map<GroupId, Set<ShardSet>> gaps) throws IOException {
-    if (!hasLevel(GAPS_LEVEL)) {
-      change(
-          current ->
-              ShardVerification.reportGaps(current, gaps)
-                  .<Relocation.Result>map(Relocation.Result.Planned::new)
-                  .orElseGet(
-                      () -> new Relocation.Result.Refused("the cluster map has no such groups")));
-      return;
-    }
     var known =
         gaps.keySet().stream().allMatch(id -> newest.group(id).isPresent()) ? newest : refresh();
     var groups = known.groups().stream().filter(group -> gaps.containsKey(group.id()));
@@ -195,7 +155,7 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
           if (refusal.isPresent()) {
             return new Relocation.Result.Refused(refusal.get());
           }
-          switch (publish(Optional.of(before), planned.map())) {
+          switch (publish(index, Optional.of(before), planned.map())) {
             case Reply.PublishClusterMap.Published() -> {
               advance(planned.map());
               return planned;

@@ -3,7 +3,6 @@ package ninebark.metadata;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import ninebark.storagenode.record.Since;
 
 /**
  * The replicated index: submits commands and executes linearizable queries.
@@ -46,7 +45,7 @@ public interface Index {
 
   /** Returns the state of the upgrade to this release. */
   default Upgrade upgrade() throws IOException {
-    return new Upgrade(Since.FIRST, Since.FIRST, Optional.empty());
+    return new Upgrade(Upgrade.OLDEST_LEVEL, Upgrade.OLDEST_LEVEL, Optional.empty());
   }
 
   /**

@@ -1,6 +1,5 @@
 package ninebark.metadata;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,31 +22,17 @@ import ninebark.storagenode.StripeId;
  *       the {@linkplain QueuedPack packs} that compaction may want to rewrite.
  * </ul>
  *
- * <p>The ledger exists from feature level 2 on. {@link Command.BuildLedger} adds the rows that are
- * older, and until that is {@linkplain #ifComplete complete}, workers walk over all objects.
- * Nothing is ever erased because of the ledger: garbage collection uses only reference counts.
+ * <p>The ledger is complete in every store that has a cluster map. Nothing is ever erased because
+ * of the ledger: garbage collection uses only reference counts.
  */
 public final class Ledger {
-  /** The first feature level that has the ledger. */
-  public static final int LEVEL = 2;
 
   private Ledger() {}
-
-  /** Returns true if the feature level in use permits the commands and queries of the ledger. */
-  public static boolean isPermitted(Index index) throws IOException {
-    return index.query(new Query.ReadFeatureLevel()) >= LEVEL;
-  }
-
-  /** Returns the status if the ledger of each partition describes all its rows. */
-  public static Optional<Status> ifComplete(Index index) throws IOException {
-    return isPermitted(index)
-        ? Optional.of(index.query(new Query.ReadLedgerStatus())).filter(Status::isComplete)
-        : Optional.empty();
-  }
 
   /**
    * The state of the ledger in one or all partitions.
    *
+   * @param isComplete false only before a new store is set up, and in a store that is too old
    * @param sinceMillis versions that were stored before this time may be missing in the queue
    * @param isSplit true if several partitions may each count a part of the same pack, or the same
    *     stripe. Then only {@link GroupTotal#shardBytes} adds up, and only approximately

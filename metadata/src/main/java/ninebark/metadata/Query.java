@@ -14,7 +14,6 @@ import java.util.stream.Gatherers;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.ClusterMapDelta;
 import ninebark.storagenode.StripeId;
-import ninebark.storagenode.record.Since;
 
 /**
  * A linearizable query of the index. It reads one snapshot, which contains everything that was
@@ -301,10 +300,7 @@ public sealed interface Query<R> {
   /**
    * Returns the highest id that a bucket has ever had, or 0. Ids increase, and are never reused.
    */
-  @Since(ReadLastBucket.LEVEL)
-  record ReadLastBucket() implements OfRoot<Long> {
-    public static final int LEVEL = 2;
-  }
+  record ReadLastBucket() implements OfRoot<Long> {}
 
   /** Returns the newest re-encoding of each storage class. */
   record ListReencodings() implements OfRoot<List<Reencoding>> {}
@@ -489,7 +485,6 @@ public sealed interface Query<R> {
    * Returns the changes of the cluster map after an epoch, or nothing if the whole map must be read
    * instead. Processes ask all the time.
    */
-  @Since(CurrentClusterMap.DELTA_LEVEL)
   record ListClusterMapChanges(long epoch) implements OfRoot<Optional<List<ClusterMapDelta>>> {}
 
   /**
@@ -526,22 +521,17 @@ public sealed interface Query<R> {
   record ListPacks(Optional<StripeId> after, int limit) implements OfAllPartitions<List<PackUse>> {}
 
   /** Returns the given packs that a partition still references or has queued as garbage. */
-  @Since(Ledger.LEVEL)
   record FindPacks(List<StripeId> packs) implements OfAllPartitions<List<PackUse>> {}
 
-  @Since(Ledger.LEVEL)
   record ReadLedgerStatus() implements OfAllPartitions<Ledger.Status> {}
 
-  @Since(Ledger.LEVEL)
   record ReadLedgerTotals() implements OfAllPartitions<Ledger.Totals> {}
 
   /** Lists the stripes and packs of the {@link Ledger}, by placement group and then by id. */
-  @Since(Ledger.LEVEL)
   record ListStripes(Optional<Ledger.Position> after, int limit)
       implements OfAllPartitions<List<Ledger.Stripe>> {}
 
   /** Returns the references to some stripes or packs, from the {@link Ledger}. */
-  @Since(Ledger.LEVEL)
   record FindReferences(List<Ledger.Position> stripes)
       implements OfAllPartitions<List<Ledger.Reference>> {
     /** A partition reads no further rows when it has found this many. A new pack has fewer. */
@@ -566,12 +556,10 @@ public sealed interface Query<R> {
   }
 
   /** Lists the packs in the compaction queue of one partition that have one of these ranks. */
-  @Since(Ledger.LEVEL)
   record ListQueuedPacks(int firstRank, int lastRank, Optional<Ledger.QueuedPack> after, int limit)
       implements OfAllPartitions<List<Ledger.QueuedPack>> {}
 
   /** Lists the re-encoding queue of one partition up to a time, oldest first. */
-  @Since(Ledger.LEVEL)
   record ListDueVersions(Optional<Ledger.QueuedVersion> after, long beforeMillis, int limit)
       implements OfAllPartitions<List<Ledger.DueVersion>> {}
 
@@ -633,7 +621,6 @@ public sealed interface Query<R> {
    *
    * @see Command.RedateStripes
    */
-  @Since(StoreTime.LEVEL)
   record FindStripesCreatedSince(List<StripeId> stripes, long sinceMillis)
       implements OfAllPartitions<List<StripeId>> {}
 
@@ -684,15 +671,12 @@ public sealed interface Query<R> {
   record ReadClock() implements OfRoot<ClusterClock> {}
 
   /** Returns the store's time at the newest log entry; empty if the index has none yet. */
-  @Since(StoreTime.LEVEL)
   record ReadStoreTime() implements OfRoot<Optional<StoreTime>> {}
 
   /** Returns the wall clock of the queried replica's machine, in milliseconds since 1970. */
-  @Since(StoreTime.LEVEL)
   record ReadReplicaClock() implements OfReplica<Long> {}
 
   /** Returns the digest of what the queried replica has applied up to a recent entry. */
-  @Since(3)
   record ReadReplicaDigest(long logIndex) implements OfReplica<Optional<Long>> {}
 
   /**
@@ -706,12 +690,9 @@ public sealed interface Query<R> {
    * @param isShort true if the query may share a message with others
    * @param query as {@code QueryFormat} writes it
    */
-  @Since(OfFollower.LEVEL)
   @SuppressWarnings("ArrayRecordComponent")
   record OfFollower(String follower, long term, long appliedIndex, boolean isShort, byte[] query)
-      implements OfReplica<Optional<byte[]>> {
-    public static final int LEVEL = 3;
-  }
+      implements OfReplica<Optional<byte[]>> {}
 
   /** Returns the commands that the state machine of one partition failed to apply. */
   record ReadFailedCommands() implements OfRoot<FailedCommands> {}

@@ -4,7 +4,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import ninebark.storagenode.record.Since;
 
 /** Replies to commands. Each command has a sealed type of its own. */
 public sealed interface Reply {
@@ -124,13 +123,11 @@ public sealed interface Reply {
   /**
    * @param isConfirmed false if the wall clocks show another date
    */
-  @Since(StoreTime.LEVEL)
   record ConfirmDate(boolean isConfirmed) implements Reply {}
 
   /**
    * @param isApplied false if the reports were not as expected, so that nothing has changed
    */
-  @Since(Reports.LEVEL)
   record ChangeReports(boolean isApplied) implements Reply {}
 
   sealed interface CreateBucket extends Reply {

@@ -20,13 +20,9 @@ import java.util.TreeMap;
  * reply, so no update is applied twice. If the client gives up, the update fails with an unknown
  * outcome. It may still be applied later, but only under its condition.
  *
- * <p>Until the upgrade to feature level 3 is finished, the condition and the writes are separate
- * requests, so a simultaneous update can be lost, as in release 0.2.0.
- *
  * <p>Threads: an instance belongs to the function that receives it.
  */
 public final class Reports {
-  static final int LEVEL = 3;
 
   /** Each refusal means that another writer has succeeded. */
   static final int MAX_ATTEMPTS = 100;
@@ -116,19 +112,8 @@ public final class Reports {
 
   private boolean commit() throws IOException {
     var changes = List.copyOf(written.values());
-    if (index.query(new Query.ReadFeatureLevel()) >= LEVEL) {
-      var expected = new HashMap<String, String>();
-      readByPrefix.forEach((prefix, reports) -> expected.put(prefix, Report.digest(reports)));
-      return index.submit(new Command.ChangeReports(expected, changes)).isApplied();
-    }
-    for (var read : readByPrefix.entrySet()) {
-      if (!index.query(new Query.ListReports(read.getKey())).equals(read.getValue())) {
-        return false;
-      }
-    }
-    for (var report : changes) {
-      var _ = index.submit(new Command.SaveReport(report));
-    }
-    return true;
+    var expected = new HashMap<String, String>();
+    readByPrefix.forEach((prefix, reports) -> expected.put(prefix, Report.digest(reports)));
+    return index.submit(new Command.ChangeReports(expected, changes)).isApplied();
   }
 }

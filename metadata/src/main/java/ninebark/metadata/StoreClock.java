@@ -18,7 +18,8 @@ public interface StoreClock extends InstantSource {
    * The time that a log entry carries.
    *
    * @param dateMillis 0 leaves the dates of the index as they are
-   * @param time empty before feature level 3, and in the entries of command-line tools
+   * @param time empty until the process has read the time from the index, and in the entries of
+   *     command-line tools
    */
   record Stamp(long dateMillis, Optional<StoreTime> time) {}
 

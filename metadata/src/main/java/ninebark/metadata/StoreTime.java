@@ -32,8 +32,6 @@ public record StoreTime(
     long gainedMillis,
     long dateMillis,
     List<Estimate> estimates) {
-  /** The feature level from which the index keeps this time. */
-  public static final int LEVEL = 3;
 
   /** Readings of one clock over the network differ by less than this. */
   public static final long PRECISION_MILLIS = Duration.ofSeconds(5).toMillis();

@@ -12,6 +12,13 @@ import java.util.Optional;
  * @param obstacle the reason why the upgrade cannot be finished now
  */
 public record Upgrade(long levelInUse, long newLevel, Optional<String> obstacle) {
+  /**
+   * The level of release 0.3.0, which every store has reached. Only the state machine still knows
+   * lower levels: a new replica may replay a log from its first entry, and must get exactly the
+   * rows that the other replicas got under an earlier release.
+   */
+  public static final int OLDEST_LEVEL = 3;
+
   public boolean isFinished() {
     return levelInUse >= newLevel;
   }

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CurrentClusterMapTest {
-  private final MemoryIndex rows = MemoryIndex.atLevel(1);
+  private final MemoryIndex rows = new MemoryIndex();
   private final List<Integer> commandBytes = new ArrayList<>();
   private int wholeMapsRead;
   private long serial;
@@ -142,10 +142,6 @@ class CurrentClusterMapTest {
     assertThat(map.refresh().group(group)).isPresent();
   }
 
-  private void finishUpgrade() {
-    rows.submit(new Command.RaiseFeatureLevel(CurrentClusterMap.DELTA_LEVEL));
-  }
-
   private static void reportGap(CurrentClusterMap map, int group) throws IOException {
     var gaps = Map.of(new GroupId(group), Set.of(ShardSet.of(0)));
     assertThat(
@@ -164,7 +160,6 @@ class CurrentClusterMapTest {
   @Tag("gate")
   void the_map_of_7000_drives_is_published_in_parts_and_changed_by_small_commands()
       throws IOException {
-    finishUpgrade();
     var writer = start(map(7000));
     assertThat(commandBytes).allMatch(bytes -> bytes < 1 << 20);
     assertThat(commandBytes.stream().mapToInt(Integer::intValue).sum())
@@ -184,11 +179,6 @@ class CurrentClusterMapTest {
     var writer = start(map(12));
     var eager = new CurrentClusterMap(index, writer.get());
     var late = new CurrentClusterMap(index, writer.get());
-    reportGap(writer, 0);
-    assertThat(eager.refresh()).as("before the upgrade is finished").isEqualTo(writer.get());
-
-    finishUpgrade();
-    wholeMapsRead = 0;
     var spare = new DiskLocation(new DiskId(new UUID(2, 2)), "node-x", "rack", "az-1", 1);
     writer.change(
         now ->
@@ -222,7 +212,6 @@ class CurrentClusterMapTest {
   @CsvSource({"0, false", "3, false", "70, false", "1, true"})
   void a_gap_is_recorded_although_other_changes_overtake_every_command(
       int changeCount, boolean removesGroup) throws IOException {
-    rows.submit(new Command.RaiseFeatureLevel(CurrentClusterMap.GAPS_LEVEL));
     var writer = start(map(12));
     var gaps =
         Map.of(

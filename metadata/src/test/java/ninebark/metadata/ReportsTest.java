@@ -95,18 +95,6 @@ class ReportsTest {
   }
 
   @Test
-  void an_unfinished_upgrade_gets_only_commands_that_the_previous_release_knows()
-      throws IOException {
-    var old = MemoryIndex.atLevel(2);
-    var watched = new RacingIndex(old);
-    Reports.update(watched, ReportsTest::increment);
-    Reports.update(watched, ReportsTest::increment);
-
-    assertThat(watched.commands()).hasOnlyElementsOfType(Command.SaveReport.class);
-    assertThat(rows(old)).containsExactly("count=2");
-  }
-
-  @Test
   void the_release_of_a_hold_leaves_a_hold_that_is_placed_meanwhile() throws IOException {
     var hold = new RestoreHold(index);
     hold.place(RestoreHold.Scope.BUCKETS);

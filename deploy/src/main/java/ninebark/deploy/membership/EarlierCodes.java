@@ -18,7 +18,6 @@ import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.pack.GroupEvacuation;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
-import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.storagenode.ClusterMap;
@@ -187,7 +186,7 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
     var unused = ids(unusedGroups());
     var empty = new HashSet<GroupId>();
     long bytes = 0;
-    if (!unused.isEmpty() && Ledger.ifComplete(index).isPresent()) {
+    if (!unused.isEmpty()) {
       empty.addAll(unused);
       for (var total : index.query(new Query.ReadLedgerTotals()).groups()) {
         if (unused.contains(total.group()) && total.stripeCount() > 0) {

@@ -36,18 +36,13 @@ public record MapChanges(
     Index index, CurrentClusterMap map, NinebarkConfig config, Supplier<Machines> machines) {
   private static final Logger LOG = LoggerFactory.getLogger(MapChanges.class);
 
-  /** The feature level of the release that gave roles to members. */
-  private static final int ROLES_LEVEL = 3;
-
   /** Opens the map for a starting gateway, with its own disks and with the best codes for all. */
   public static MapChanges open(
       Member member, Index index, StorageNodes nodes, NinebarkConfig config)
       throws IOException, ConfigException {
     var machines = member.file().syncWith(index);
-    if (machines.isConverted() || index.query(new Query.ReadClusterMap()).isEmpty()) {
-      awaitFeatures(index);
-    }
     while (index.query(new Query.ReadClusterMap()).isEmpty()) {
+      awaitFeatures(index);
       publishFirst(member, index, nodes, config);
     }
     var map = new CurrentClusterMap(index, index.query(new Query.ReadClusterMap()).orElseThrow());
@@ -68,24 +63,15 @@ public record MapChanges(
   }
 
   /**
-   * Finishes the upgrade of a new or converted cluster, to which no earlier release can return.
-   * That needs all index replicas. The start goes on without them only if the map can store its
-   * codes.
+   * A new store uses the features of this release at once, for which it needs all index replicas.
    */
   private static void awaitFeatures(Index index) throws IOException {
     var deadline = Deadline.after(ClusterIdentity.START_TIMEOUT);
-    while (index.query(new Query.ReadFeatureLevel()) < ROLES_LEVEL) {
-      var upgrade = index.finishUpgrade();
-      if (upgrade.isFinished()) {
-        return;
-      }
+    for (var state = index.finishUpgrade(); !state.isFinished(); state = index.finishUpgrade()) {
       if (deadline.left().isZero()) {
         LOG.warn(
-            "the upgrade waits for all index replicas: {}",
-            upgrade.obstacle().orElse("one of them is offline"));
-        if (upgrade.levelInUse() >= CurrentClusterMap.DELTA_LEVEL) {
-          return;
-        }
+            "the first start waits for all index replicas: {}",
+            state.obstacle().orElse("one of them is offline"));
         deadline = Deadline.after(ClusterIdentity.START_TIMEOUT);
       }
       Joining.pause();

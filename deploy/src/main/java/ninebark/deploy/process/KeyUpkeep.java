@@ -43,9 +43,6 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
   /** The time in which the owner of a new store can copy the root key without a warning. */
   private static final Duration SETUP_TIME = Duration.ofHours(1);
 
-  /** From this feature level on, each member publishes a report. */
-  private static final int REPORTING_LEVEL = 3;
-
   private static final String ROWS = "keys/";
   private static final String SHARES = ROWS + "shares/";
 
@@ -58,9 +55,6 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
   private final InstantSource clock;
   private final BackgroundLoop loop;
   private volatile Map<String, ShareReport> published = Map.of();
-
-  /** True while members may run a release that publishes no report. */
-  private volatile boolean isUpgrading;
 
   private volatile int copiedVersionCount;
   private volatile boolean isBackupDue;
@@ -102,9 +96,6 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
           .ifPresent(text -> reports.put(name, AdminJson.read(text, ShareReport.class)));
     }
     published = reports;
-    isUpgrading =
-        reports.size() < members().size()
-            && data.index.query(new Query.ReadFeatureLevel()) < REPORTING_LEVEL;
     var own = data.secrets().map(SecretFiles::report);
     if (own.isPresent() && !own.get().equals(reports.get(ownName()))) {
       publish(data.index, ownName(), own.get());
@@ -202,9 +193,7 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
   /** Returns the state of the keys, with the parts that other workers know. */
   KeyStatus status(Optional<String> serviceFault, List<String> deletions) {
     var reports = new HashMap<>(published);
-    if (!isUpgrading) {
-      members().forEach(name -> reports.putIfAbsent(name, ShareReport.NONE));
-    }
+    members().forEach(name -> reports.putIfAbsent(name, ShareReport.NONE));
     data.secrets().ifPresent(own -> reports.put(ownName(), own.report()));
     return new KeyStatus(
         hasBackup(),

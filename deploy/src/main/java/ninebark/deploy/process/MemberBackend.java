@@ -23,7 +23,6 @@ import ninebark.lifecycle.tier.Tiers;
 import ninebark.metadata.ClusterTasks;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
-import ninebark.metadata.Query;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.raft.IndexLimits;
@@ -32,7 +31,6 @@ import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.revert.DrivePositions;
 import ninebark.metadata.time.IndexPeers;
 import ninebark.metadata.time.Timekeeper;
-import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskLocation;
@@ -81,9 +79,6 @@ final class MemberBackend implements StoreBackend {
   private List<DiskLocation> disksInMap = List.of();
 
   private volatile Optional<CurrentClusterMap> clusterMap = Optional.empty();
-
-  /** False while release 0.2.0 may return, which would let the mirrors become outdated. */
-  private boolean mayMirror;
 
   MemberBackend(
       Store.Inputs inputs,
@@ -152,14 +147,9 @@ final class MemberBackend implements StoreBackend {
                     map.remainingDisks().stream().map(DiskLocation::az).distinct().count()
                         < ENOUGH_REPLICAS)
             .isPresent();
-    if (!voters.contains(inputs.name())
-        || (voters.size() >= ENOUGH_REPLICAS && !shrinks)
-        || own.bounds().next().isPresent()) {
-      return false;
-    }
-    mayMirror =
-        mayMirror || index.query(new Query.ReadFeatureLevel()) >= ChosenCodes.RESHAPING_LEVEL;
-    return mayMirror;
+    return voters.contains(inputs.name())
+        && (voters.size() < ENOUGH_REPLICAS || shrinks)
+        && own.bounds().next().isEmpty();
   }
 
   /** Returns the number of mirrors that the replica needs, and does not have yet. */
@@ -279,7 +269,7 @@ final class MemberBackend implements StoreBackend {
         classes::attainable,
         disks,
         ownDisks,
-        here -> new ClusterTasks(index, nodes.tasks(map), here, inputs.meters()),
+        here -> new ClusterTasks(nodes.tasks(map), here, inputs.meters()),
         JoiningDisks.OF_MEMBER);
   }
 }

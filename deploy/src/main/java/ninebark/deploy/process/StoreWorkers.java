@@ -33,7 +33,6 @@ import ninebark.metadata.Content;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.lease.BackgroundLeader;
-import ninebark.metadata.pack.LedgerBuilder;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.scrubber.Scrubber;
@@ -62,7 +61,6 @@ final class StoreWorkers {
   private final StoreCore.Host host;
   private final Optional<IndexSnapshots> snapshots;
   private final PackCompactor compactor;
-  private final LedgerBuilder ledger;
   private final Optional<BackgroundLeader> lease;
 
   /** Present if the server still has data in the folder on which it began. */
@@ -135,7 +133,6 @@ final class StoreWorkers {
         resources.add(
             garbageCollector(
                 nearlyFull.isPresent() ? nearlyFull.get() : GarbageCollector.EarlyErasure.NONE));
-    ledger = resources.add(new LedgerBuilder(core.index(), scrubber::clientsAreBusy, clock));
 
     rules = new DocumentRules(core.index(), config.tiering());
     lifecycle =
@@ -166,7 +163,6 @@ final class StoreWorkers {
   }
 
   void start() {
-    ledger.start(isBackgroundLeader);
     scrubber.start();
     diskFailover.start();
     rebalancer.start();
@@ -206,12 +202,13 @@ final class StoreWorkers {
   private StripeStore clientStripes(Optional<NearlyFullDisks> nearlyFull) throws IOException {
     var cache =
         resources.add(new StripeCache(config.stripes().cache(), host.isInCluster(), meters));
+    long packMemoryBytes = AvailableMemory.packMemoryBytes(config);
     var services =
         new StripeStore.ClientServices(
             Optional.of(cache),
             Optional.of(core.tiers()),
             () -> nearlyFull.filter(NearlyFullDisks::isReclaiming).isPresent(),
-            new UploadPackMemory(core.index(), AvailableMemory.packMemoryBytes(config)),
+            () -> packMemoryBytes,
             Optional.of(new NodePacks(core.tasks(), core.map(), core.disks()::disk)));
     return resources.add(
         stripes(

@@ -92,20 +92,6 @@ class ClusterPackingTest {
     }
   }
 
-  @Test
-  void the_gateway_writes_the_packs_while_nodes_may_still_run_the_previous_release()
-      throws IOException {
-    int objects = 3 * SMALL_BLOBS;
-    try (var cluster = new PackingCluster(3, 24, SMALL, objects, 1)) {
-
-      cluster.reencode(cluster.index);
-
-      assertThat(cluster.collectGarbage()).isEqualTo(objects);
-      assertThat(cluster.taskCount.sum()).isZero();
-      assertThat((double) cluster.leaderBytes.sum()).isGreaterThan(objects * SMALL.objectBytes());
-    }
-  }
-
   private static void assertClose(double planned, long counted, String what) {
     assertThat(planned).as(what).isCloseTo((double) counted, withinPercentage(20));
   }

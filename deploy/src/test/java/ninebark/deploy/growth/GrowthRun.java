@@ -102,9 +102,6 @@ public final class GrowthRun implements Callable<Findings> {
 
   private static final int IDLE_ROUNDS = 10;
 
-  /** The worker that completes an index of release 0.1.0, which the others then rely on. */
-  private static final String LEDGER = "index ledger";
-
   /** Longer than a day and than the grace of garbage. */
   private static final Duration TIME_BETWEEN_CHANGES = Duration.ofMinutes(55);
 
@@ -290,7 +287,6 @@ public final class GrowthRun implements Callable<Findings> {
         Situation.PASS,
         () -> Waiting.await(TIMEOUT, () -> scrubs.status().index().pass() > 0));
     var passes = new TreeMap<String, Counts>();
-    passes.put(LEDGER, count(() -> runPass(LEDGER)));
     // Twice, because some workers begin when another has ended.
     for (int sweep = 0; sweep < 2; sweep++) {
       for (var loop : Turns.loops().stream().filter(GrowthRun::hasPasses).toList()) {

@@ -37,12 +37,9 @@ import ninebark.metadata.ClusterTasks;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
-import ninebark.metadata.ForwardingIndex;
 import ninebark.metadata.Index;
-import ninebark.metadata.Ledger;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.Precondition;
-import ninebark.metadata.Query;
 import ninebark.metadata.fixture.ComputedIndex;
 import ninebark.metadata.fixture.ComputedRows;
 import ninebark.metadata.fixture.ExpectedLedger;
@@ -106,23 +103,13 @@ final class PackingCluster implements DiskTasks, AutoCloseable {
 
   private final ClusterMap map;
   private final int nodeCount;
-  private final Long taskLevel;
   private final Map<DiskId, ComputedDisk> disks = new HashMap<>();
   private final Map<String, TaskRunner> runners = new HashMap<>();
   private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
   PackingCluster(int nodeCount, int driveCount, WorkCosts shape, int objectCount)
       throws IOException {
-    this(nodeCount, driveCount, shape, objectCount, Ledger.LEVEL);
-  }
-
-  /**
-   * @param taskLevel the feature level by which the leader decides where tasks run
-   */
-  PackingCluster(int nodeCount, int driveCount, WorkCosts shape, int objectCount, long taskLevel)
-      throws IOException {
     this.nodeCount = nodeCount;
-    this.taskLevel = taskLevel;
     var places = new ArrayList<DiskLocation>();
     for (int drive = 0; drive < driveCount; drive++) {
       int node = drive % nodeCount;
@@ -216,20 +203,7 @@ final class PackingCluster implements DiskTasks, AutoCloseable {
     var views = new HashMap<DiskId, ShardDisk>();
     disks.keySet().forEach(id -> views.put(id, counted(id, leaderBytes::add)));
     Function<DiskId, Optional<ShardDisk>> seen = id -> Optional.of(views.get(id));
-    var atLevel =
-        new ForwardingIndex() {
-          @Override
-          public Index index() {
-            return index;
-          }
-
-          @Override
-          @SuppressWarnings("unchecked")
-          public <R> R query(Query<R> query) {
-            return query instanceof Query.ReadFeatureLevel ? (R) taskLevel : index.query(query);
-          }
-        };
-    var tasks = new ClusterTasks(atLevel, this, new TaskRunner(seen), new SimpleMeterRegistry());
+    var tasks = new ClusterTasks(this, new TaskRunner(seen), new SimpleMeterRegistry());
     return new StripeStore(
         new StripeConfig(usual.writeMemoryBytes(), usual.readMemoryBytes(), sizes),
         DataCipher.withoutKey(),

@@ -238,8 +238,7 @@ public final class SimulatedGateway {
         time,
         map,
         around.disks,
-        new ClusterTasks(
-            index, around.onNodes, new TaskRunner(around.disks::disk), inputs.meters()),
+        new ClusterTasks(around.onNodes, new TaskRunner(around.disks::disk), inputs.meters()),
         rootKeys,
         cipher,
         new Accounts(List.of(new Account(OWNER, "root", Map.of(ACCESS_KEY, SECRET_KEY)))),

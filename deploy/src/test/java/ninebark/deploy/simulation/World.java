@@ -22,6 +22,8 @@ import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.Upgrade;
+import ninebark.metadata.fixture.ExpectedLedger;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -310,6 +312,9 @@ final class World {
     while (true) {
       try {
         var _ = index.submit(new Command.RaiseFeatureLevel(featureLevel));
+        if (featureLevel == Upgrade.OLDEST_LEVEL) {
+          ExpectedLedger.build(index);
+        }
         return;
       } catch (IOException unavailable) {
         Thread.sleep(Duration.ofSeconds(1));

@@ -237,21 +237,6 @@ class BucketReplicationTest {
   }
 
   @Test
-  @OneServerOnly("a new index on servers has the newest feature level")
-  void a_rule_with_metrics_waits_for_the_end_of_an_upgrade() throws IOException {
-    store.close();
-    open(TestStore.startAtLevel(2));
-    http.put(BUCKET + "?versioning", ENABLED);
-    var setting =
-        rules(arn, "").replace("</Bucket>", "</Bucket><Metrics><Status>Enabled</Status></Metrics>");
-
-    var refused = http.put(TARGET, setting);
-
-    assertThat(refused.status()).isEqualTo(501);
-    assertThat(refused.text()).contains("ninebark upgrade finish");
-  }
-
-  @Test
   void metrics_and_time_control_come_back_as_they_were_put() throws IOException {
 
     http.put(BUCKET + "?versioning", ENABLED);

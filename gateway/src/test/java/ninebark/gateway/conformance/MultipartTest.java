@@ -821,22 +821,4 @@ class MultipartTest {
         .as("a guess of the content by a caller who may not read")
         .isEqualTo(403);
   }
-
-  @Test
-  @OneServerOnly("a new index on servers has the newest feature level")
-  void headers_that_older_gateways_would_ignore_wait_for_the_end_of_the_upgrade()
-      throws IOException {
-    try (var upgrading = TestStore.startAtLevel(2)) {
-
-      var client = SignedHttp.root(upgrading);
-      TestBuckets.make(client, "early");
-      for (var header :
-          List.of("if-none-match: *", "x-amz-server-side-encryption-context: eyJhIjoiYiJ9")) {
-        var refused =
-            client.post("/early/k?uploads", "", header, "x-amz-server-side-encryption: aws:kms");
-        assertThat(refused.status()).isEqualTo(501);
-        assertThat(refused.text()).contains("upgrade finish");
-      }
-    }
-  }
 }

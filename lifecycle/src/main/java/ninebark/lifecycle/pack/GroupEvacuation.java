@@ -69,12 +69,9 @@ public final class GroupEvacuation {
     throttle = transitions.throttleFor(() -> Backlog.NONE);
   }
 
-  /**
-   * Returns true if re-encoding has had its turn, the ledger is complete, and the pause after the
-   * last walk is over.
-   */
+  /** Returns true if re-encoding has had its turn, and the pause after the last walk is over. */
   public boolean mayWalk() throws IOException {
-    return nextWalk.left().isZero() && !isReencoding() && Ledger.ifComplete(index).isPresent();
+    return nextWalk.left().isZero() && !isReencoding();
   }
 
   /** Moves the referenced extents out of these groups; returns true if it found any. */

@@ -19,7 +19,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ninebark.metadata.Index;
-import ninebark.metadata.Ledger;
 import ninebark.metadata.PackUse;
 import ninebark.metadata.Query;
 import ninebark.metadata.pack.PackRewrite;
@@ -198,7 +197,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
     nextTotals = Deadline.after(TOTALS_INTERVAL);
     return map.get().disks().stream()
             .anyMatch(each -> fill(disks.apply(each.disk())) > CompactionPlan.FILLING)
-        && Ledger.ifComplete(index).filter(ledger -> !ledger.isSplit()).isPresent();
+        && !index.query(new Query.ReadLedgerStatus()).isSplit();
   }
 
   private static double fill(DiskStatus disk) {

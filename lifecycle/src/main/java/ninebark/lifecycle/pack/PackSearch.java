@@ -24,9 +24,8 @@ import ninebark.storagenode.StripeId;
  *
  * <ul>
  *   <li>An index with one partition has the totals and the queue of the {@link Ledger}.
- *   <li>In a split index, each partition's ledger takes the blobs that another partition references
- *       for deleted. So the packs are listed, one {@link Window} in each round.
- *   <li>Without the ledger, all packs are listed in each round.
+ *   <li>In a split index, each partition's ledger takes the blobs that another partition
+ *       references for deleted. So the packs are listed, one {@link Window} in each round.
  * </ul>
  */
 sealed interface PackSearch {
@@ -59,11 +58,7 @@ sealed interface PackSearch {
    * @param windowPacks the number of packs in a window
    */
   static PackSearch of(Index index, Optional<StripeId> after, int windowPacks) throws IOException {
-    var ledger = Ledger.ifComplete(index);
-    if (ledger.isEmpty()) {
-      return new AllPacks(index);
-    }
-    return ledger.get().isSplit()
+    return index.query(new Query.ReadLedgerStatus()).isSplit()
         ? Window.read(index, after, windowPacks)
         : new InLedger(index.partitions().getFirst());
   }
@@ -172,22 +167,6 @@ sealed interface PackSearch {
     public void forEach(
         DoubleSupplier deletedLimit, boolean includesSmall, Consumer<PackUse> visitor) {
       packs.forEach(visitor);
-    }
-  }
-
-  record AllPacks(Index index) implements PackSearch {
-    @Override
-    public Census count(Set<PackUse> emptied) throws IOException {
-      var census = new Census(new HashMap<>(), new HashSet<>());
-      PackUse.forEach(index, use -> census.add(use, emptied));
-      return census;
-    }
-
-    @Override
-    public void forEach(
-        DoubleSupplier deletedLimit, boolean includesSmall, Consumer<PackUse> visitor)
-        throws IOException {
-      PackUse.forEach(index, visitor);
     }
   }
 }

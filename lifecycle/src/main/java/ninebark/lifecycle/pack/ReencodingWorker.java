@@ -20,7 +20,6 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
-import ninebark.metadata.Ledger;
 import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
@@ -45,9 +44,9 @@ import org.slf4j.LoggerFactory;
  * rewritten, so a retry is cheap.
  *
  * <p>New versions are found in the {@link ReencodingQueue}. A walk over all buckets is needed only
- * after a change of encodings, and each day while the store has remote tiers or no complete {@link
- * Ledger}. It also runs once a month, to pack stripes that had no others to share a pack with. A
- * walk saves its progress in the index, so that it continues after a crash or in another process.
+ * after a change of encodings, and each day while the store has remote tiers. It also runs once a
+ * month, to pack stripes that had no others to share a pack with. A walk saves its progress in the
+ * index, so that it continues after a crash or in another process.
  *
  * <p>The worker's {@link Backlog} raises its rate beside clients. It also prolongs the time that
  * data spends in the code of uploads, from which the nines are calculated.
@@ -169,10 +168,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
   /** Reads the backlog from the index, which every gateway needs for its nines. */
   void measureBacklog() throws IOException {
     var day = config.dayLength();
-    var queued =
-        Ledger.ifComplete(index).isPresent()
-            ? queue.oldest().map(oldest -> oldest.plus(day))
-            : Optional.<Instant>empty();
+    var queued = queue.oldest().map(oldest -> oldest.plus(day));
     // The walk for some versions is due a day after the last complete walk, which covered those
     // that were a day old.
     var walked =
@@ -203,7 +199,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
    * has covered, it only packs those that are not in packs. It covers them again if that walk was
    * stopped, failed for some versions, or the encodings have changed since.
    */
-  private void startWalk(Optional<Ledger.Status> ledger) throws IOException {
+  private void startWalk() throws IOException {
     var next = start(Reencoding.ALL);
     var upTo = next.started().minus(config.dayLength());
     var last = last(Reencoding.ALL).filter(run -> run.encoding().equals(next.encoding()));
@@ -215,7 +211,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
         last.map(run -> isComplete(run) ? run.createdBefore() : run.createdAfter())
             .orElse(Instant.EPOCH);
     if (last.filter(ReencodingWorker::isComplete).isPresent()
-        && ledger.filter(status -> status.sinceMillis() <= covered.toEpochMilli()).isPresent()) {
+        && index.query(new Query.ReadLedgerStatus()).sinceMillis() <= covered.toEpochMilli()) {
       var due = last.get().started().plus(config.dayLength().multipliedBy(WALK_DAYS));
       if (!next.started().isBefore(due) || hasTiers()) {
         index.submit(new Command.SaveReencoding(next.between(upTo, upTo)));
@@ -277,11 +273,8 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
    * @return true if there is more to do at once
    */
   public boolean runOnce() throws IOException {
-    var ledger = Ledger.ifComplete(index);
-    startWalk(ledger);
-    if (ledger.isPresent()) {
-      startQueuedRun();
-    }
+    startWalk();
+    startQueuedRun();
     boolean more = false;
     for (var reencoding : status()) {
       // No extent can move until a split of the index is trimmed.

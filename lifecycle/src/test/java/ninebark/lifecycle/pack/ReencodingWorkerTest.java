@@ -29,7 +29,6 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reencoding.Stage;
-import ninebark.metadata.fixture.ExpectedLedger;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.lifecycle.RemoteClasses;
 import ninebark.metadata.snapshot.SnapshotNames;
@@ -213,13 +212,9 @@ class ReencodingWorkerTest {
     assertThat(schemeOf("one", 1, "STANDARD")).isEqualTo(OLD);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void a_version_with_a_future_date_is_reencoded_once(boolean hasLedger) throws Exception {
+  @Test
+  void a_version_with_a_future_date_is_reencoded_once() throws Exception {
     index.submit(new Command.CreateBucket(new BucketName("one"), new AccountId("a"), "us-east-1"));
-    if (hasLedger) {
-      ExpectedLedger.build(index);
-    }
     now = now.plus(Duration.ofDays(2));
     runUntilDone();
     var correct = now;
@@ -234,7 +229,7 @@ class ReencodingWorkerTest {
 
     now = now.plus(Duration.ofDays(1));
     runUntilDone();
-    assertThat(status(hasLedger ? Reencoding.QUEUED : Reencoding.ALL).counts().rewritten()).isOne();
+    assertThat(status(Reencoding.QUEUED).counts().rewritten()).isOne();
   }
 
   @Test

@@ -453,7 +453,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
                 .anyMatch(disk -> endsAfter(disk, lastOwn.getAsLong())));
   }
 
-  /** A member from release 0.2.0 has no set, but a disk may have kept that of the single server. */
+  /** A member may have no set, although a disk has kept that of the single server. */
   private boolean hasReadableSet() {
     try {
       var _ = MirrorSet.read(ownSet());

@@ -6,7 +6,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -15,7 +14,6 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Ledger;
 import ninebark.metadata.PackUse;
 import ninebark.metadata.Query;
-import ninebark.metadata.ReferencePosition;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.Stripes;
@@ -23,8 +21,7 @@ import ninebark.storagenode.Stripes;
 /**
  * Moves the referenced blobs of chosen packs into new packs. Each pack is read once and in order.
  *
- * <p>The {@link Ledger} names the rows that reference a pack. Until it is complete, they are found
- * in one walk over all references, and the blobs of a pack wait until all are found.
+ * <p>The {@link Ledger} names the rows that reference a pack.
  *
  * <p>Threads: one.
  */
@@ -32,25 +29,18 @@ public final class PackRewrite {
   /** The most packs of one run. */
   public static final int MAX_PACKS = 50_000;
 
-  private static final int PAGE = 1_000;
-
   /** Blobs are written when they fill this many packs for each process that writes packs. */
   private static final int BATCH_PACKS = 8;
 
-  private static final int LEAST_BLOB_BYTES = 16 << 10;
-
-  /** A chosen pack and its blobs found so far. */
+  /** A chosen pack and its blobs. */
   private static final class Chosen {
     final Ledger.Position position;
     final Packs.Target target;
     final List<Packer.Source> blobs = new ArrayList<>();
-    long missingBytes;
-    long expectedCount;
 
     Chosen(PackUse pack, Packs.Target target) {
       position = Ledger.Position.of(pack.pack());
       this.target = target;
-      missingBytes = pack.referencedBytes();
     }
   }
 
@@ -61,9 +51,6 @@ public final class PackRewrite {
   private final Map<StripeId, Chosen> chosen = new LinkedHashMap<>();
   private final Set<StripeId> mustMove = new HashSet<>();
   private final Map<Packs.Target, Packer> packers = new LinkedHashMap<>();
-
-  /** The expected blobs of the packs of which some are found. */
-  private long waitingCount;
 
   public PackRewrite(
       Index index, Stripes stripes, Packs.Throttle throttle, Consumer<Packer.Source> onMoved) {
@@ -89,16 +76,12 @@ public final class PackRewrite {
   }
 
   /**
-   * Rewrites the chosen packs. Those whose blobs do not fit into memory are left to another walk.
+   * Rewrites the chosen packs.
    *
    * @param mayContinue asked before each page and each batch
    */
   public void run(BooleanSupplier mayContinue) throws IOException {
-    if (!chosen.isEmpty() && Ledger.ifComplete(index).isPresent()) {
-      lookUpBlobs(mayContinue);
-    } else {
-      searchBlobs(mayContinue);
-    }
+    lookUpBlobs(mayContinue);
     for (var packer : packers.values()) {
       if (mayContinue.getAsBoolean()) {
         flush(packer);
@@ -131,54 +114,8 @@ public final class PackRewrite {
     }
   }
 
-  private void searchBlobs(BooleanSupplier mayContinue) throws IOException {
-    var from = Optional.of(ReferencePosition.START);
-    while (from.isPresent() && !chosen.isEmpty() && mayContinue.getAsBoolean()) {
-      var page = index.query(new Query.ListReferences(from.get(), PAGE));
-      for (var row : page.references()) {
-        for (var extent : row.extents()) {
-          if (chosen.containsKey(extent.stripe()) && mayContinue.getAsBoolean()) {
-            add(new Packer.Source(from.get().partition(), row.reference(), extent));
-          }
-        }
-      }
-      from = page.resumeFrom();
-    }
-    // The missing blobs of these packs are in the garbage queue.
-    for (var id : List.copyOf(chosen.keySet())) {
-      if (mayContinue.getAsBoolean()) {
-        release(id);
-      }
-    }
-  }
-
-  private void add(Packer.Source blob) throws IOException {
-    var id = blob.extent().stripe();
-    var pack = chosen.get(id);
-    if (pack.blobs.isEmpty()) {
-      // The first blob's length gives an estimate of their number.
-      if (waitingCount >= Packer.MAX_SOURCES) {
-        chosen.remove(id);
-        return;
-      }
-      pack.expectedCount =
-          Math.ceilDiv(pack.missingBytes, Math.max(blob.extent().storedLength(), LEAST_BLOB_BYTES));
-      waitingCount += pack.expectedCount;
-    }
-    pack.blobs.add(blob);
-    pack.missingBytes -= blob.extent().storedLength();
-    if (pack.blobs.size() > pack.expectedCount) {
-      pack.expectedCount++;
-      waitingCount++;
-    }
-    if (pack.missingBytes <= 0 || waitingCount > 2L * Packer.MAX_SOURCES) {
-      release(id);
-    }
-  }
-
   private void release(StripeId id) throws IOException {
     var pack = chosen.remove(id);
-    waitingCount -= pack.expectedCount;
     var packer =
         packers.computeIfAbsent(
             pack.target, target -> new Packer(index, stripes, target, throttle, onMoved));

@@ -32,12 +32,8 @@ public final class RecoveredHold {
     // The snapshot may be of a store that was on hold, and what that hold knew is outdated.
     hold.forgetSources();
     hold.place(RestoreHold.Scope.DISKS);
-    long lastBucket =
-        index.query(new Query.ReadFeatureLevel()) >= Query.ReadLastBucket.LEVEL
-            ? index.query(new Query.ReadLastBucket())
-            : 0;
+    long lastBucket = index.query(new Query.ReadLastBucket());
     for (var bucket : index.query(new Query.ListAllBuckets(new BucketId(0), Integer.MAX_VALUE))) {
-      lastBucket = Math.max(lastBucket, bucket.id().value());
       if (!bucket.name().equals(SnapshotNames.BUCKET)) {
         Map<Long, Long> changes =
             index.query(new Query.FindFeeds(bucket.id())).stream()

@@ -15,8 +15,7 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
 
 /**
- * The keys and values of the {@link Ledger}, from feature level 2 on. They lie in existing column
- * families, because release 0.1.0 cannot open a database with a further one.
+ * The keys and values of the {@link Ledger}.
  *
  * <pre>
  * family    key                                          value

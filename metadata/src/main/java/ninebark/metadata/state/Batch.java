@@ -22,6 +22,7 @@ import ninebark.metadata.Quota;
 import ninebark.metadata.Requester;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.StoreTime;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.RecordRow;
@@ -200,20 +201,20 @@ final class Batch {
     return Instant.ofEpochMilli(clock());
   }
 
-  /** Returns the store's time; before feature level 3, it is the date. */
+  /** Returns the store's time; until that is first recorded, it is the date. */
   StoreTime time() {
     return TimeRow.read(draft).orElseGet(() -> StoreTime.at(clock()));
   }
 
   /**
-   * Returns the latest time at which a row with this date can have been written. Before feature
-   * level 3, that is the date itself, because replicas of release 0.2.0 must get the same result.
+   * Returns the latest time at which a row with this date can have been written. In the replay of a
+   * log below {@link Upgrade#OLDEST_LEVEL}, that is the date itself.
    */
   Instant corrected(Instant dated) {
     long correctedAt = state.clock().correctedAt();
     return correctedAt > 0
             && StoreTime.isInFuture(dated, now())
-            && RootState.featureLevelOf(draft) >= StoreTime.LEVEL
+            && RootState.featureLevelOf(draft) >= Upgrade.OLDEST_LEVEL
         ? Instant.ofEpochMilli(correctedAt)
         : dated;
   }

@@ -22,8 +22,6 @@ import ninebark.storagenode.PlacementGroup;
  * The rows of the cluster map: a whole map, called the base, and the changes since then. So the
  * cost of a change, and of the poll for changes, does not depend on the size of the cluster. From
  * time to time the changes are merged into the base.
- *
- * <p>At feature level 1 there is only the base, which each change replaces.
  */
 final class ClusterMapRows {
   /** The number of changes after which the base is written again. */

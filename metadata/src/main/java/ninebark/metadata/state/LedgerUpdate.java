@@ -28,16 +28,17 @@ import ninebark.storagenode.Extent;
  * written. So no command has to know of the ledger, and splits, merges and recoveries maintain it
  * in the same way as uploads do.
  *
- * <p>The rows that are older than the ledger are added in steps, between other commands. A stripe
- * counts a reference exactly while the ledger has the row of that reference, so adding one twice
- * has no effect. The totals of classes have no such rows: they follow only the changes of versions
- * that the steps have already passed.
+ * <p>A new store begins the ledger while it is empty. The logs of earlier releases, which a replica
+ * may still replay, begin it later, and add the older rows in steps between other commands. A
+ * stripe counts a reference exactly while the ledger has the row of that reference, so adding one
+ * twice has no effect. The totals of classes have no such rows: they follow only the changes of
+ * versions that the steps have already passed.
  *
  * <p>Threads: one.
  */
 final class LedgerUpdate {
   /** The most rows and extents of one step, whatever its command asks for. */
-  private static final int MAX_STEP = 10_000;
+  static final int MAX_STEP = 10_000;
 
   private static final byte[] START = {};
   private static final byte[] END = RowKeys.after(START);

@@ -20,6 +20,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.Report;
 import ninebark.metadata.SettingTimes;
 import ninebark.metadata.StoreTime;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.LedgerRows;
@@ -583,6 +584,10 @@ final class RootState {
   private void raiseFeatureLevel(long level) {
     long raised = Math.max(level, featureLevelOf(rows));
     rows.put(Family.SYSTEM, RowKeys.LEVEL, NumbersRow.encode(RowKeys.LEVEL, raised));
+    // Up to the oldest level, the log has an entry of its own for this.
+    if (level > Upgrade.OLDEST_LEVEL && LedgerRows.Progress.read(rows).isEmpty()) {
+      batch.buildLedger(LedgerUpdate.MAX_STEP);
+    }
   }
 
   /** Stores the progress unless the bucket was deleted. */
@@ -600,7 +605,7 @@ final class RootState {
         known.isEmpty()
             || next.started().isAfter(known.get().started())
             // The known run was dated by clocks that were ahead.
-            || (featureLevelOf(rows) >= StoreTime.LEVEL
+            || (featureLevelOf(rows) >= Upgrade.OLDEST_LEVEL
                 && StoreTime.isInFuture(known.get().started(), batch.now())
                 && !StoreTime.isInFuture(next.started(), batch.now()));
     if (isNew

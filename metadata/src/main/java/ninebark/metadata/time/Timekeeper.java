@@ -27,9 +27,7 @@ import org.slf4j.LoggerFactory;
  * all machines, and finds the machines whose clocks are wrong.
  *
  * <p>Each log entry of the process carries the readings of its clock, and the state machine derives
- * the store's time from them. So this class writes only if the index is idle. Until an upgrade from
- * release 0.2.0 is finished, the index has no such time, and each process applies the same rules to
- * a time of its own.
+ * the store's time from them. So this class writes only if the index is idle.
  *
  * <p>Threads: one of its own; all methods are safe for any.
  */
@@ -135,20 +133,18 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
     lock.lock();
     try {
       clock.keepRunning();
-      boolean canRecord =
-          recorded.isPresent() || index.query(new Query.ReadFeatureLevel()) >= StoreTime.LEVEL;
-      setClock(canRecord);
-      if (canRecord && recorded.isEmpty()) {
+      setClock();
+      if (recorded.isEmpty()) {
         record();
-        setClock(true);
+        setClock();
       }
     } finally {
       lock.unlock();
     }
   }
 
-  private void setClock(boolean canRecord) throws IOException {
-    recorded = canRecord ? index.query(new Query.ReadStoreTime()) : Optional.empty();
+  private void setClock() throws IOException {
+    recorded = index.query(new Query.ReadStoreTime());
     var known = recorded.isPresent() ? recorded : ownTime();
     var wall =
         peers.isEmpty()
@@ -156,11 +152,7 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
             : compare(peers.get(), known.map(StoreTime::dateMillis).orElse(0L));
     hasHeardMajority |= wall.isPresent();
     if (!hasHeardMajority) {
-      if (canRecord || known.isEmpty()) {
-        throw new IOException("too few machines of the index have reported their time");
-      }
-      // The other machines may still run release 0.2.0, which does not answer.
-      wall = OptionalLong.of(clock.machine().millis());
+      throw new IOException("too few machines of the index have reported their time");
     }
     var from = known.isPresent() ? known.get() : StoreTime.at(wall.orElseThrow());
     clock.set(from, wall, peers.isEmpty(), recorded.isPresent());
@@ -239,7 +231,6 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
    *
    * @param shown the reading of the clocks that the operator has checked
    * @return false if the clocks show another time by now, so that nothing was changed
-   * @throws IOException also if an upgrade from release 0.2.0 is not finished
    */
   public boolean confirm(Instant shown) throws IOException {
     synchronize();

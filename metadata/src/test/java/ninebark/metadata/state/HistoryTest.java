@@ -45,6 +45,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.Retention;
 import ninebark.metadata.StoredPart;
 import ninebark.metadata.Tag;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionListing;
@@ -70,6 +71,7 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.fixture.Seeds;
+import ninebark.storagenode.record.Since;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -536,7 +538,7 @@ class HistoryTest {
     final String name;
     final IndexModel model = new IndexModel();
     final CommandGenerator generator;
-    final MemoryRows memory = new MemoryRows();
+    final MemoryRows memory = new MemoryRows(Since.FIRST);
     final Optional<DiskReplica> disk;
     final Set<StripeId> erased = new HashSet<>();
 
@@ -549,7 +551,9 @@ class HistoryTest {
       name = "seed " + seed;
       generator = new CommandGenerator(seed, model);
       this.disk = disk;
-      var raise = entry(List.of(new Command.RaiseFeatureLevel(MemoryRows.NEWEST_LEVEL)));
+      // Half of the histories are logs of release 0.3.0, which builds the ledger in later entries.
+      int level = seed % 2 == 0 ? MemoryRows.NEWEST_LEVEL : Upgrade.OLDEST_LEVEL;
+      var raise = entry(List.of(new Command.RaiseFeatureLevel(level)));
       memory.write(evaluated(raise, memory).changes());
       model.tick(generator.now);
       if (disk.isPresent()) {

@@ -458,7 +458,6 @@ class VersionCostTest {
   @Test
   void due_versions_of_the_other_partition_are_not_looked_up_while_they_are_trimmed() {
     createBucket(Versioning.SUSPENDED);
-    submit(new Command.BuildLedger(100));
     submitAll(List.of(put("kept", stripes(1)), put("moved", stripes(1))));
     submit(new Command.SetVersioning(BUCKET, Versioning.ENABLED));
     submit(put("moved", stripes(1)));

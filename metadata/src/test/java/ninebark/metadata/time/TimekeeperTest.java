@@ -6,23 +6,18 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.Random;
 import java.util.SplittableRandom;
 import ninebark.metadata.ClockReadings;
 import ninebark.metadata.Command;
 import ninebark.metadata.Query;
 import ninebark.metadata.StoreClock;
-import ninebark.metadata.StoreTime;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
-import ninebark.storagenode.record.Since;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Machines with clocks of their own keep the time of one real state machine. */
@@ -34,7 +29,7 @@ class TimekeeperTest {
   private static final long YEAR = 365 * DAY;
   private static final long ROUND = 30 * SECOND;
 
-  private final MemoryRows rows = new MemoryRows(Since.FIRST);
+  private final MemoryRows rows = new MemoryRows();
   private final List<Machine> machines = new ArrayList<>();
   private long trueMillis = 1_800_000_000_000L;
   private boolean drivesSleep;
@@ -43,7 +38,6 @@ class TimekeeperTest {
     long wallError;
     long monotonicError;
     boolean isOff;
-    Runnable duringNextReading = () -> {};
     ProcessClock clock;
     MemoryIndex index;
     Timekeeper keeper;
@@ -81,8 +75,6 @@ class TimekeeperTest {
 
     @Override
     public ClockReadings read() {
-      duringNextReading.run();
-      duringNextReading = () -> {};
       var readings = new HashMap<String, Long>();
       running().forEach(one -> readings.put(one.self(), trueMillis + one.wallError));
       return new ClockReadings(readings, machines.size());
@@ -98,12 +90,11 @@ class TimekeeperTest {
     return machines.stream().filter(one -> !one.isOff).toList();
   }
 
-  private Machine found(int count, int level) {
+  private Machine found(int count) {
     for (int number = 0; number < count; number++) {
       machines.add(new Machine());
     }
     machines.forEach(Machine::start);
-    machines.getFirst().index.submit(new Command.RaiseFeatureLevel(level));
     round();
     return machines.getFirst();
   }
@@ -145,9 +136,9 @@ class TimekeeperTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2,3", "3,2", "3,3", "4,3", "5,3"})
-  void a_minority_moves_neither_dates_nor_deletions_and_is_named_by_all(int count, int level) {
-    found(count, level);
+  @ValueSource(ints = {2, 3, 4, 5})
+  void a_minority_moves_neither_dates_nor_deletions_and_is_named_by_all(int count) {
+    found(count);
     var random = new SplittableRandom(count);
     for (int step = 0; step < 100; step++) {
       machines.forEach(one -> one.wallError = 0);
@@ -177,7 +168,7 @@ class TimekeeperTest {
   @ParameterizedTest
   @ValueSource(longs = {YEAR, -YEAR})
   void one_right_clock_prevails_over_a_wrong_one_while_the_third_machine_is_off(long error) {
-    var first = found(3, 3);
+    var first = found(3);
     trueMillis += DAY;
     machines.forEach(Machine::start);
     machines.getLast().isOff = true;
@@ -195,7 +186,7 @@ class TimekeeperTest {
   void whatever_all_clocks_show_nothing_ages_more_than_a_tenth_too_fast(int count)
       throws IOException {
     record Stored(long date, long trueMillis) {}
-    var first = found(count, 3);
+    var first = found(count);
     long began = trueMillis;
     var random = new SplittableRandom(count);
     var stored = new ArrayList<Stored>();
@@ -230,9 +221,9 @@ class TimekeeperTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1,2", "1,3", "3,2", "3,3"})
-  void the_time_catches_up_with_a_downtime_in_ten_times_its_length(int count, int level) {
-    var first = found(count, level);
+  @ValueSource(ints = {1, 3})
+  void the_time_catches_up_with_a_downtime_in_ten_times_its_length(int count) {
+    var first = found(count);
     restartAfter(10 * MINUTE, 0);
     assertThat(first.store()).isEqualTo(trueMillis);
     run(50 * MINUTE);
@@ -242,9 +233,9 @@ class TimekeeperTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1,2", "1,3", "3,2", "3,3"})
-  void restarts_do_not_make_a_wrong_date_true(int count, int level) {
-    var first = found(count, level);
+  @ValueSource(ints = {1, 3})
+  void restarts_do_not_make_a_wrong_date_true(int count) {
+    var first = found(count);
     for (int restart = 0; restart < 5; restart++) {
       restartAfter(0, YEAR);
     }
@@ -254,7 +245,7 @@ class TimekeeperTest {
   @ParameterizedTest
   @ValueSource(longs = {20 * MINUTE, YEAR, -20 * MINUTE, -YEAR})
   void a_corrected_clock_leaves_no_trace(long error) {
-    var first = found(1, 3);
+    var first = found(1);
     setAllClocks(error);
     run(2 * HOUR);
     setAllClocks(0);
@@ -266,7 +257,7 @@ class TimekeeperTest {
   @Test
   void a_store_that_began_with_a_clock_ahead_ends_no_lock_and_can_be_set_back() throws IOException {
     trueMillis += YEAR;
-    var first = found(1, 3);
+    var first = found(1);
     restartAfter(-YEAR, 0);
     assertThat(first.clock.time().areClocksBehind()).isTrue();
     assertThat(first.earliest()).isEqualTo(trueMillis);
@@ -276,7 +267,7 @@ class TimekeeperTest {
 
   @Test
   void a_confirmation_does_not_hold_for_a_clock_that_has_jumped_since() throws IOException {
-    var first = found(1, 3);
+    var first = found(1);
     setAllClocks(YEAR);
     assertThat(first.keeper.confirm(Instant.ofEpochMilli(trueMillis))).isFalse();
     assertThat(first.earliest()).isEqualTo(trueMillis);
@@ -284,7 +275,7 @@ class TimekeeperTest {
 
   @Test
   void garbage_waits_for_its_grace_time_after_a_jump_but_not_for_the_whole_gap() {
-    var first = found(1, 3);
+    var first = found(1);
     var grace = Duration.ofMinutes(15);
     run(HOUR);
     var before = Instant.ofEpochMilli(first.store());
@@ -301,7 +292,7 @@ class TimekeeperTest {
   @Test
   void an_idle_server_whose_drives_sleep_writes_its_time_only_when_it_stops() {
     drivesSleep = true;
-    var first = found(1, 3);
+    var first = found(1);
     var recorded = first.index.query(new Query.ReadStoreTime());
     trueMillis += DAY;
     var _ = first.keeper.runOnce();
@@ -312,62 +303,8 @@ class TimekeeperTest {
   }
 
   @Test
-  void entries_keep_the_old_format_until_the_upgrade_is_finished_and_the_gap_outlasts_it() {
-    var first = found(3, 2);
-    setAllClocks(YEAR);
-    assertThat(first.clock.stamp().time()).isEmpty();
-    first.index.submit(new Command.RaiseFeatureLevel(StoreTime.LEVEL));
-    round();
-    assertThat(first.index.query(new Query.ReadStoreTime()).orElseThrow().steadyMillis())
-        .isEqualTo(trueMillis);
-  }
-
-  /** Processes of different ages and times find no time in the index, in each order and at once. */
-  @Test
-  void the_end_of_an_upgrade_adds_nothing_to_the_time_that_is_recorded_first() {
-    for (int seed = 0; seed < 30; seed++) {
-      new TimekeeperTest().finishUpgrade(new Random(seed));
-    }
-  }
-
-  private void finishUpgrade(Random random) {
-    var first = found(3, 2);
-    restartAfter(random.nextInt(2) * 30 * DAY, random.nextInt(2) * YEAR);
-    for (var machine : machines) {
-      run(random.nextInt(20) * MINUTE);
-      machine.start();
-    }
-    round();
-    var before = machines.stream().map(one -> one.clock.time().steadyMillis()).toList();
-    first.index.submit(new Command.RaiseFeatureLevel(StoreTime.LEVEL));
-    var order = new ArrayList<>(machines);
-    Collections.shuffle(order, random);
-    order.getFirst().duringNextReading =
-        () -> {
-          var _ = order.getLast().keeper.runOnce();
-        };
-    for (var machine : order) {
-      var _ = machine.keeper.runOnce();
-      var _ = machine.store();
-    }
-    long recorded = before.get(machines.indexOf(order.getLast()));
-    assertThat(machines).allMatch(one -> one.clock.time().steadyMillis() == recorded);
-  }
-
-  @Test
-  void the_first_upgraded_machine_follows_the_correction_of_its_clock() {
-    var first = found(3, 2);
-    machines.forEach(one -> one.isOff = true);
-    first.wallError = 3 * MINUTE;
-    first.start();
-    round();
-    setAllClocks(0);
-    assertThat(first.clock.millis()).isEqualTo(trueMillis);
-  }
-
-  @Test
   void the_time_returns_by_itself_to_a_clock_that_was_some_minutes_ahead_for_long() {
-    var first = found(1, 3);
+    var first = found(1);
     setAllClocks(5 * MINUTE);
     run(HOUR);
     setAllClocks(0);
@@ -379,7 +316,7 @@ class TimekeeperTest {
 
   @Test
   void a_mistyped_correction_of_the_clock_does_not_keep_objects_for_years() {
-    var first = found(1, 3);
+    var first = found(1);
     setAllClocks(-50 * YEAR);
     var dated = Instant.ofEpochMilli(first.store());
     setAllClocks(10 * YEAR);
@@ -391,7 +328,7 @@ class TimekeeperTest {
   @Test
   void many_starts_without_a_battery_do_not_spread_the_error_of_one_long_downtime()
       throws IOException {
-    var first = found(1, 3);
+    var first = found(1);
     var dates = new ArrayList<Instant>();
     for (int start = 0; start < 20; start++) {
       restartAfter(start == 0 ? 60 * DAY : MINUTE, -50 * YEAR);
@@ -407,7 +344,7 @@ class TimekeeperTest {
 
   @Test
   void the_state_machine_lets_no_entry_make_the_time_jump() {
-    var first = found(1, 3);
+    var first = found(1);
     var right = first.clock.time();
     var wrong = right.advancedTo(right.runningMillis(), trueMillis + YEAR).confirmed();
     var claiming =

@@ -16,7 +16,6 @@ import java.util.function.Supplier;
 import ninebark.metadata.Index;
 import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
-import ninebark.metadata.ReferencePosition;
 import ninebark.metadata.StoreTime;
 import ninebark.scrubber.journal.CheckProgress;
 import ninebark.scrubber.journal.CheckProgress.Position;
@@ -56,9 +55,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The index is read from its {@link Ledger}, which has one row for each pack or stripe in the
  * order of the disks' lists, so that a {@link LedgerWalk} checks both directions at once. After it,
- * each disk is searched only for shards of groups that it does not belong to. Until the ledger is
- * complete, a pass reads the references of all objects instead, and must list the disks again for
- * each page of them.
+ * each disk is searched only for shards of groups that it does not belong to.
  *
  * <p>A pass begins at an interval, and at once after a start, when a disk returns, when repair
  * requests were dropped, and on request. It continues after a restart. The stripes that it suspects
@@ -390,24 +387,12 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     }
     var tally = new CheckTally();
     switch (progress.position()) {
-      case Position.InIndex(var from) -> {
-        if (from.equals(ReferencePosition.START) && Ledger.ifComplete(index).isPresent()) {
-          checkLedger(LedgerWalk.after(Optional.empty(), index, pageCount));
-        } else {
-          checkIndex(from, tally).ifPresent(next -> advance(next, tally));
-        }
-      }
-      case Position.InLedger(var after) -> {
-        if (Ledger.ifComplete(index).isEmpty()) {
-          // The index was recovered from an older snapshot during this pass.
-          advance(new Position.InIndex(ReferencePosition.START), tally);
-        } else {
+      case Position.InIndex _ -> checkLedger(LedgerWalk.after(Optional.empty(), index, pageCount));
+      case Position.InLedger(var after) ->
           checkLedger(
               walk.isPresent()
                   ? walk.get()
                   : LedgerWalk.after(Optional.of(after), index, pageCount));
-        }
-      }
       case Position.OnDisk position -> advance(checkDisk(position, tally), tally);
       case Position.AtEnd() -> {
         if (!isWaitingForSuspects()) {
@@ -422,19 +407,10 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     progress = progress.advance(next, tally);
   }
 
-  /** Returns the next position; empty if the page must be checked again later. */
-  private Optional<Position> checkIndex(ReferencePosition from, CheckTally tally)
-      throws IOException {
-    var page = index.query(new Query.ListReferences(from, pageCount));
-    var found = new Suspects(pageCount);
-    referencedStripes.check(page.references(), settledBeforeMillis(), tally, found);
-    return continued(found, page.resumeFrom().map(Position.InIndex::new), false);
-  }
-
   private void checkLedger(LedgerWalk from) throws IOException, InterruptedException {
     var found = new Suspects(pageCount);
     var step = from.step(ranges, settledBeforeMillis(), found);
-    var next = continued(found, step.next().position().map(Position.InLedger::new), true);
+    var next = continued(found, step.next().position().map(Position.InLedger::new));
     if (next.isPresent()) {
       walk = Optional.of(step.next());
       advance(next.get(), step.tally());
@@ -449,10 +425,8 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
    * Notes the suspects of a page, and returns the position at which the pass continues.
    *
    * @param next empty at the end of the index
-   * @param isLedger true if the page is one of the ledger
    */
-  private Optional<Position> continued(Suspects found, Optional<Position> next, boolean isLedger)
-      throws IOException {
+  private Optional<Position> continued(Suspects found, Optional<Position> next) throws IOException {
     // After a split, both partitions have the rows of an object that one of them has deleted.
     isWaitingForTrim = !found.isEmpty() && index.query(new Query.CountUntrimmedPartitions()) > 0;
     if (isWaitingForTrim) {
@@ -463,8 +437,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
       suspects.addAll(found);
       suspectsDue = clock.instant().plus(config.startDelay());
     }
-    return next.or(
-        () -> Optional.of(beginningOf(map.get().disks().stream().findFirst(), isLedger)));
+    return next.or(() -> Optional.of(beginningOf(map.get().disks().stream().findFirst(), true)));
   }
 
   private Position checkDisk(Position.OnDisk position, CheckTally tally)

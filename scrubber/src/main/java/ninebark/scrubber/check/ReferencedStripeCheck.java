@@ -7,7 +7,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.erasure.ShardSet;
@@ -65,57 +64,12 @@ record ReferencedStripeCheck(
   }
 
   /**
-   * Checks the stripes of some references.
-   *
-   * @param createdBeforeMillis younger stripes may still be written: they are only counted
-   * @param suspects receives the stripes that may be lost
-   */
-  void check(
-      List<ExtentReference.ReferencedExtents> references,
-      long createdBeforeMillis,
-      CheckTally tally,
-      Suspects suspects)
-      throws IOException {
-    var groups = lookup.groups();
-    var stripes = new TreeMap<StripeKey, List<Suspect>>();
-    for (var reference : references) {
-      for (var extent : reference.extents()) {
-        if (!hasShards(extent)) {
-          // Its tier checks it.
-          continue;
-        }
-        var stripe = new Suspect(reference.reference(), extent);
-        var group = groups.get(extent.group());
-        if (group == null) {
-          suspects.add(stripe);
-          continue;
-        }
-        tally.add(Count.REFERENCED_STRIPES, 1).add(Count.REFERENCED_BYTES, extent.length());
-        tally.add(Count.EXPECTED_BYTES, StoredSize.of(group.scheme(), extent).bytes());
-        if (!isRecent(extent, createdBeforeMillis)) {
-          stripes.computeIfAbsent(stripe.stripe(), _ -> new ArrayList<>()).add(stripe);
-        }
-      }
-    }
-    Optional<GroupWalk> walk = Optional.empty();
-    for (var blobs : stripes.values()) {
-      var stripe = blobs.getFirst();
-      var group = groups.get(stripe.extent.group());
-      var current =
-          walk.filter(one -> one.group().equals(group)).orElseGet(() -> lookup.walk(group));
-      walk = Optional.of(current);
-      if (!check(stripe.extent, shards(stripe.extent, current), tally)) {
-        blobs.forEach(suspects::add);
-      }
-    }
-  }
-
-  /**
    * Checks a stripe of the ledger.
    *
    * @param group empty if the cluster map lacks the stripe's group
    * @param lists returns the shards of the stripe that the disks have listed
-   * @see #check(List, long, CheckTally, Suspects)
+   * @param createdBeforeMillis younger stripes may still be written: they are only counted
+   * @param suspects receives the stripes that may be lost
    */
   void check(
       Ledger.Stripe stripe,
@@ -250,13 +204,6 @@ record ReferencedStripeCheck(
       }
     }
     return named(lost);
-  }
-
-  private static boolean hasShards(Extent extent) {
-    return switch (extent.location()) {
-      case Extent.OwnStripe _, Extent.InPack _ -> true;
-      case Extent.Remote _ -> false;
-    };
   }
 
   /**

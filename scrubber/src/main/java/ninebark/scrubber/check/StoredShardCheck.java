@@ -52,7 +52,7 @@ record StoredShardCheck(ShardLookup lookup, Index index, InstantSource clock) {
     var stripes = shards.stream().map(shard -> shard.key().stripe()).distinct().toList();
     // A watermark that is itself in the future gives its date to all new stripes.
     var now = Instant.ofEpochMilli(Math.max(clock.millis(), gcWatermark + 1));
-    var future = datedInFuture(stripes, now);
+    var future = stripes.stream().filter(id -> StoreTime.isInFuture(id.created(), now)).toList();
     var behindWatermark = behindWatermark(stripes, future, gcWatermark);
     var referenced = new HashSet<>(index.query(new Query.FindKnownStripes(stripes)));
     var undecided =
@@ -92,14 +92,6 @@ record StoredShardCheck(ShardLookup lookup, Index index, InstantSource clock) {
       tally.add(Count.MISPLACED_SHARDS, misplaced.size());
       moveBack(disk, misplaced, groups, epoch, tally);
     }
-  }
-
-  /** Returns none until the upgrade from release 0.2.0 is finished, which cannot correct them. */
-  private List<StripeId> datedInFuture(List<StripeId> stripes, Instant now) throws IOException {
-    var future = stripes.stream().filter(id -> StoreTime.isInFuture(id.created(), now)).toList();
-    return future.isEmpty() || index.query(new Query.ReadFeatureLevel()) < StoreTime.LEVEL
-        ? List.of()
-        : future;
   }
 
   /** Returns the stripes that no partition would commit any more. */

@@ -30,7 +30,6 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Ledger;
 import ninebark.metadata.PackUse;
 import ninebark.metadata.Query;
-import ninebark.metadata.ReferencePosition;
 import ninebark.metadata.Reply;
 import ninebark.metadata.pack.PackRewrite;
 import ninebark.scrubber.journal.StripeLoss;
@@ -76,15 +75,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The totals of the {@link Ledger} say how full the disks are. A pass lists the stripes of the
  * groups on fuller disks, one page in each round, and plans each page with the current totals and
- * map. So neither a change of the map nor a restart wastes work. Until the ledger is complete, a
- * pass walks over all references to measure the disks, and again to move stripes.
+ * map. So neither a change of the map nor a restart wastes work.
  *
  * <p>Threads: a virtual thread of its own, with helpers; the totals are safe to read from any.
  */
 public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StripeRebalancer.class);
 
-  /** Number of references that are read from the index at once. */
+  /** Number of stripes that are read from the index at once. */
   private static final int PAGE = 1_000;
 
   /** Stripes that are moved at once, for every twelve drives. */
@@ -137,9 +135,6 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
 
   /** Number of stripes that the running pass through the ledger has moved. */
   private long movedInPass;
-
-  /** Packs whose blobs were moved. The index lists them until their grace time is over. */
-  private final Set<StripeId> emptiedPacks = new HashSet<>();
 
   /**
    * @param mustYield true while other work needs the disks more
@@ -213,17 +208,12 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       return config.internal().pollInterval();
     }
     dueSince = dueSince.or(() -> Optional.of(creationTimes.instant()));
-    boolean isBalanced;
-    if (Ledger.ifComplete(index).isPresent()) {
-      var pass = new Pass(now);
-      if (pass.movePage()) {
-        return Duration.ZERO;
-      }
-      isBalanced = pass.ends(movedInPass);
-      movedInPass = 0;
-    } else {
-      isBalanced = new Pass(now).isBalanced();
+    var pass = new Pass(now);
+    if (pass.movePage()) {
+      return Duration.ZERO;
     }
+    boolean isBalanced = pass.ends(movedInPass);
+    movedInPass = 0;
     if (isBalanced && isTrimmed()) {
       map.change(
           current ->
@@ -289,28 +279,6 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       groups =
           planned.groups().stream()
               .collect(Collectors.toMap(PlacementGroup::id, Function.identity()));
-    }
-
-    private interface PageVisitor {
-      void at(long partition, List<ExtentReference.ReferencedExtents> page)
-          throws IOException, InterruptedException;
-    }
-
-    /** Moves stripes; returns true if the disks are balanced. */
-    boolean isBalanced() throws IOException, InterruptedException {
-      PackUse.forEach(
-          index,
-          use -> {
-            if (isMeasured(use)) {
-              balancing.add(use.pack());
-              seen++;
-            }
-          });
-      if (!walk(this::note) || !rebalancePacks() || !walk(this::rebalance)) {
-        movedBefore = Long.MAX_VALUE;
-        return false;
-      }
-      return ends(moved.get());
     }
 
     /** Notes the end of a pass that has moved so many stripes; returns true if none must follow. */
@@ -391,39 +359,6 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       return extent.stripe().createdMillis() < began;
     }
 
-    private boolean isMeasured(PackUse use) {
-      return isOld(use.pack()) && !emptiedPacks.contains(use.id());
-    }
-
-    /** Returns false if packs remain that one walk could not move. */
-    private boolean rebalancePacks() throws IOException {
-      var rewrite =
-          new PackRewrite(
-              index, store, _ -> rest(), blob -> countOnce(blob.extent(), emptiedPacks));
-      var plannedCount = new AtomicLong();
-      var stillEmptied = new HashSet<StripeId>();
-      PackUse.forEach(
-          index,
-          use -> {
-            if (emptiedPacks.contains(use.id())) {
-              stillEmptied.add(use.id());
-            }
-            var to =
-                isMeasured(use)
-                    ? balancing.betterGroup(use.pack())
-                    : Optional.<PlacementGroup>empty();
-            if (to.isPresent()) {
-              balancing.move(use.pack(), to.get().id());
-              rewrite.move(use, Packs.Target.of(List.of(to.get()), false));
-              plannedCount.incrementAndGet();
-            }
-          });
-      emptiedPacks.retainAll(stillEmptied);
-      workingSinceNanos = System.nanoTime();
-      rewrite.run(() -> mayContinue(planned));
-      return mayContinue(planned) && (moved.get() == 0 || moved.get() == plannedCount.get());
-    }
-
     /** Leaves the disks to clients for their share of the time. */
     private void rest() throws InterruptedIOException {
       resting.lock();
@@ -448,52 +383,6 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       moved.incrementAndGet();
       stripes.increment();
       bytes.increment((double) positions(stripe).length * stripe.shardBytes());
-    }
-
-    /** Returns false if the pass ended before the last reference. */
-    private boolean walk(PageVisitor look) throws IOException, InterruptedException {
-      var from = Optional.of(ReferencePosition.START);
-      do {
-        var page = index.query(new Query.ListReferences(from.get(), PAGE));
-        look.at(from.get().partition(), page.references());
-        from = page.resumeFrom();
-      } while (from.isPresent() && mayContinue(planned));
-      return from.isEmpty();
-    }
-
-    private void note(long partition, List<ExtentReference.ReferencedExtents> page) {
-      for (var reference : page) {
-        for (var extent : old(reference)) {
-          balancing.add(extent);
-          seen++;
-        }
-      }
-    }
-
-    private List<Extent> old(ExtentReference.ReferencedExtents reference) {
-      return reference.extents().stream()
-          .filter(
-              extent ->
-                  switch (extent.location()) {
-                    case Extent.OwnStripe _ -> isOld(extent);
-                    case Extent.InPack _, Extent.Remote _ -> false;
-                  })
-          .toList();
-    }
-
-    private void rebalance(long partition, List<ExtentReference.ReferencedExtents> page)
-        throws IOException, InterruptedException {
-      var moves = new ArrayList<StripeMove>();
-      for (var reference : page) {
-        for (var extent : old(reference)) {
-          var to = balancing.betterGroup(extent);
-          if (to.isPresent()) {
-            balancing.move(extent, to.get().id());
-            moves.add(new StripeMove(partition, reference.reference(), extent, to.get()));
-          }
-        }
-      }
-      takeAll(moves);
     }
 
     private void takeAll(List<StripeMove> moves) throws IOException, InterruptedException {

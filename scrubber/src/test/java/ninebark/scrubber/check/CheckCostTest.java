@@ -31,6 +31,7 @@ import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.file.SimulatedFiles;
 import ninebark.storagenode.fixture.ComputedDisk;
 import ninebark.storagenode.stripe.ComputedStripes;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -138,18 +139,15 @@ class CheckCostTest {
   }
 
   /** Suspects stay in memory until the end of the pass, and a store may have billions. */
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void after_the_loss_of_all_disks_a_pass_counts_all_objects_and_remembers_only_the_first(
-      boolean hasLedger) throws Exception {
+  @Test
+  void after_the_loss_of_all_disks_a_pass_counts_all_objects_and_remembers_only_the_first()
+      throws Exception {
     int pageCount = 2;
     var cluster = new MemoryCluster(Scheme.rs(4, 4), 8, 2, new Random(1));
     var groups = cluster.map.groups();
     var size = new ComputedStripes.Size(400_000, OBJECTS_PER_PACK, 0, 25, 0);
     var index = new ComputedIndex(new ComputedStripes(1, size, groups, groups, NOW), 0, () -> NOW);
-    if (hasLedger) {
-      ExpectedLedger.build(index);
-    }
+    ExpectedLedger.build(index);
     var checker = checker(cluster, cluster.disks, index, pageCount, _ -> {});
     while (!(checker.status().running().orElseThrow().position()
         instanceof CheckProgress.Position.AtEnd)) {

@@ -27,7 +27,6 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionSelector;
-import ninebark.metadata.fixture.ExpectedLedger;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
@@ -77,10 +76,6 @@ final class SimulatedStore {
           case Reply.CreateBucket.AlreadyExists _, Reply.CreateBucket.TooManyBuckets _ ->
               throw new AssertionError("the index is empty");
         };
-    // The other half of the seeds has the index of release 0.1.0.
-    if (seed % 2 == 1) {
-      ExpectedLedger.build(index);
-    }
     open();
   }
 

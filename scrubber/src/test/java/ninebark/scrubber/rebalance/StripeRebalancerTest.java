@@ -36,7 +36,6 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
-import ninebark.metadata.fixture.ExpectedLedger;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
@@ -257,8 +256,7 @@ class StripeRebalancerTest {
   }
 
   @Test
-  void with_the_ledger_no_reference_is_listed_and_a_new_map_loses_no_work() throws Exception {
-    ExpectedLedger.build(index);
+  void no_reference_is_listed_and_a_new_map_loses_no_work() throws Exception {
     var appends = new AtomicInteger();
     cluster.listener =
         (query, _, _) -> {

@@ -16,8 +16,6 @@ import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.ClusterTasks;
-import ninebark.metadata.Command;
-import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryDisk;
 import ninebark.scrubber.MemoryNodes;
@@ -128,8 +126,7 @@ class PartialSumsTest {
   }
 
   @Test
-  void the_gateway_repairs_by_itself_at_level_1_and_if_the_nodes_cannot_reach_each_other()
-      throws Exception {
+  void the_gateway_repairs_by_itself_if_the_nodes_cannot_reach_each_other() throws Exception {
     var sentCount = new AtomicInteger();
     var cutOff =
         new DiskTasks() {
@@ -140,13 +137,9 @@ class PartialSumsTest {
             throw new PeerUnreachableException("a firewall drops the packets");
           }
         };
-    var index = MemoryIndex.atLevel(1);
-    for (int level = 1; level <= 2; level++) {
-      var _ = index.submit(new Command.RaiseFeatureLevel(level));
-      disk.lose(key);
-      var _ = repair(new ClusterTasks(index, cutOff, cluster.tasks, new SimpleMeterRegistry()), 0);
-      assertThat(cluster.isComplete(stripe)).isTrue();
-      assertThat(sentCount.get() > 0).isEqualTo(level == 2);
-    }
+    disk.lose(key);
+    var _ = repair(new ClusterTasks(cutOff, cluster.tasks, new SimpleMeterRegistry()), 0);
+    assertThat(cluster.isComplete(stripe)).isTrue();
+    assertThat(sentCount).hasPositiveValue();
   }
 }

@@ -105,12 +105,6 @@ public final class StripeBalancing {
     }
   }
 
-  /** Adds a stripe; ignores one whose group is not in the map. */
-  public void add(Extent extent) {
-    Optional.ofNullable(groups.get(extent.group()))
-        .ifPresent(group -> put(group, extent.storedDataShardCount(), extent.shardBytes()));
-  }
-
   /**
    * Adds stripes of a group that store the same number of data shards.
    *

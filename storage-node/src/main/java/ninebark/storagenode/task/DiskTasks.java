@@ -16,7 +16,7 @@ public interface DiskTasks {
   <R extends DiskTask.Result> R run(DiskId disk, DiskTask<R> task, Set<DiskId> waitingFor)
       throws IOException;
 
-  /** Returns true if tasks are sent to storage nodes now, and false if they run in this process. */
+  /** Returns true if tasks are sent to storage nodes, and false if they run in this process. */
   default boolean runOnNodes() {
     return false;
   }

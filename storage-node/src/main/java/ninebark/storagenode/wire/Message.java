@@ -15,7 +15,6 @@ import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.WriteBatch;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
-import ninebark.storagenode.record.Since;
 import ninebark.storagenode.task.DiskTask;
 
 /** The content of a frame. */
@@ -40,9 +39,8 @@ sealed interface Message {
 
   /**
    * Asks which offline disks are rebuilding their shard index. {@link NodeStatus} leaves that out,
-   * because release 0.1.0 could not decode it.
+   * because the format of the status is older than this request.
    */
-  @Since(2)
   record ReadRebuilds() implements Request {}
 
   /**
@@ -110,7 +108,6 @@ sealed interface Message {
   record ListContainers(DiskId disk) implements DiskRequest {}
 
   /** Continues a list of containers that has filled its reply. */
-  @Since(2)
   record ListContainersAfter(DiskId disk, int after) implements DiskRequest {}
 
   record InspectContainer(DiskId disk, int number) implements DiskRequest {}
@@ -128,7 +125,6 @@ sealed interface Message {
    *
    * @param peers the nodes that have the task's other disks
    */
-  @Since(2)
   record RunTask(DiskId disk, DiskTask<?> task, List<Peer> peers) implements DiskRequest {
     public RunTask {
       peers = List.copyOf(peers);
@@ -147,7 +143,6 @@ sealed interface Message {
    * Gives a node the addresses of the storage nodes. Only gateways may send this, and a node
    * connects to no other address.
    */
-  @Since(2)
   record IntroducePeers(List<PeerAddress> addresses) implements Request {
     public IntroducePeers {
       addresses = List.copyOf(addresses);
@@ -178,7 +173,6 @@ sealed interface Message {
   record ReportedDisk(DiskId disk, UUID incarnation, Drive drive, DiskStatus status) {}
 
   /** The reply to {@link ReadRebuilds}: the progress of each rebuild. */
-  @Since(2)
   record Rebuilds(Map<DiskId, Integer> percents) implements Reply {
     public Rebuilds {
       percents = Map.copyOf(percents);
@@ -195,7 +189,6 @@ sealed interface Message {
   record UncheckedBytes() implements Reply {}
 
   /** The reply to {@link RunTask}. The frame's body contains the task's output, if it has any. */
-  @Since(2)
   record TaskDone(DiskTask.Result result) implements Reply {}
 
   record Label(ShardLabel label) implements Reply {}
@@ -229,7 +222,6 @@ sealed interface Message {
     TIMEOUT,
     REFUSED,
     OTHER,
-    @Since(2)
     PEER_UNREACHABLE
   }
 }

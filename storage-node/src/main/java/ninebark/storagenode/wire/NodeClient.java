@@ -384,7 +384,7 @@ final class NodeClient implements AutoCloseable {
               new Message.ReadRebuilds(), Optional.empty(), Deadline.after(STATUS_TIMEOUT));
       return reply instanceof Message.Rebuilds(var percents) ? percents : Map.of();
     } catch (IOException _) {
-      // A node of release 0.1.0 refuses the request. The next poll finds a broken connection.
+      // The next poll finds a broken connection.
       return Map.of();
     }
   }

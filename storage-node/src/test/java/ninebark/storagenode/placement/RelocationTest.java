@@ -193,7 +193,8 @@ class RelocationTest {
 
     private int pass() {
       var balancing = new StripeBalancing(map, _ -> true);
-      stripes.forEach(balancing::add);
+      stripes.forEach(
+          each -> balancing.add(each.group(), each.storedDataShardCount(), each.shardBytes()));
       int movedNow = 0;
       for (int i = 0; i < stripes.size(); i++) {
         var stripe = stripes.get(i);

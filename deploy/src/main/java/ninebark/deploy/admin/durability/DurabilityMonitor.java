@@ -22,7 +22,6 @@ import ninebark.erasure.durability.Nines;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Index;
-import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -171,7 +170,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
     try {
       if (unused.isEmpty()) {
         earlierSchemes = Set.of();
-      } else if (Ledger.ifComplete(index).isPresent()) {
+      } else {
         earlierSchemes =
             index.query(new Query.ReadLedgerTotals()).groups().stream()
                 .flatMap(

@@ -59,15 +59,14 @@ final class ClassUsage {
   static ClassesView count(Index index, AllBuckets buckets, Settings settings, StorageCosts costs)
       throws IOException {
     var usage = new ClassUsage(index, settings);
-    var ledger = Ledger.ifComplete(index);
     // Until a split is trimmed, both partitions count the same versions.
-    if (ledger.isPresent() && index.query(new Query.CountUntrimmedPartitions()) == 0) {
+    if (index.query(new Query.CountUntrimmedPartitions()) == 0) {
       var totals = index.query(new Query.ReadLedgerTotals());
       if (totals.classes().stream().mapToLong(Ledger.ClassTotal::versionCount).sum()
           > MAX_READ_VERSIONS) {
         usage.add(totals, costs);
         long deleted =
-            ledger.get().isSplit()
+            index.query(new Query.ReadLedgerStatus()).isSplit()
                 ? usage.deletedInPacks()
                 : totals.groups().stream().mapToLong(Ledger.GroupTotal::deletedBytes).sum();
         return usage.view(costs, deleted, true);

@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.metadata.Index;
-import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.GroupId;
@@ -26,9 +25,6 @@ public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kin
 
   /** Reads the totals of the ledger, at a cost that does not depend on the number of objects. */
   public GroupBytes stored() throws IOException {
-    if (Ledger.ifComplete(index).isEmpty()) {
-      return GroupBytes.UNKNOWN;
-    }
     Map<GroupId, Long> bytes = new HashMap<>();
     for (var total : index.query(new Query.ReadLedgerTotals()).groups()) {
       bytes.merge(

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Query;
-import ninebark.metadata.StoreTime;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.routing.PartitionedIndex;
 import ninebark.storagenode.failure.Failures;
@@ -61,7 +61,7 @@ final class Operator {
                     InstantSource.system(),
                     new CompositeMeterRegistry()));
     schedule.load.run(schedule.gateway, index);
-    insist(() -> index.submit(new Command.RaiseFeatureLevel(StoreTime.LEVEL)));
+    insist(() -> index.submit(new Command.RaiseFeatureLevel(Upgrade.OLDEST_LEVEL)));
     insist(() -> schedule.load.createBucket(index));
     if (schedule.isSplit) {
       var from = new KeyPosition(schedule.load.bucket.orElseThrow(), Load.KEYS.getLast());

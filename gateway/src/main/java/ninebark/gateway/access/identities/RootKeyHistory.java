@@ -135,7 +135,7 @@ record RootKeyHistory(List<Version> versions) {
 
   /**
    * Returns the history in which the sessions under all replaced versions have ended. It dates the
-   * newest version back, which needs no new format, so the gateways of release 0.1.0 follow it too.
+   * newest version back, which needs no new format.
    */
   RootKeyHistory withoutOldSessions(Instant now) {
     var all = new ArrayList<>(versions);

@@ -49,15 +49,6 @@ public record StoredReplication(List<String> targets, String xml) {
     return DocumentKind.read(xml).all("Rule");
   }
 
-  /** Returns true if a rule enables {@code Metrics} or {@code ReplicationTime}. */
-  public boolean asksForMetrics() {
-    return elements().stream()
-        .flatMap(rule -> rule.all("Destination").stream())
-        .flatMap(destination -> destination.children().stream())
-        .filter(child -> List.of("Metrics", "ReplicationTime").contains(child.name()))
-        .anyMatch(child -> child.required("Status").equals("Enabled"));
-  }
-
   /**
    * Returns a valid document in which each rule has an ID, as S3 stores it. A generated ID depends
    * only on its rule, so that putting the same document again changes nothing.

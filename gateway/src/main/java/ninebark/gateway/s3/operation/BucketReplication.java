@@ -33,14 +33,7 @@ record BucketReplication(Backend backend) {
 
   S3Response put(S3Request request) throws IOException {
     var xml = RequestDocument.text(request, backend);
-    var sent = new StoredReplication(List.of(), xml);
-    var written = sent.document();
-    if (sent.asksForMetrics() && !backend.index().upgrade().isFinished()) {
-      // Release 0.1.0 cannot read such a rule, and may still run or return.
-      throw S3Error.NOT_IMPLEMENTED.because(
-          "A replication rule with Metrics or ReplicationTime is supported when the upgrade of"
-              + " this store is finished: run 'ninebark upgrade finish'.");
-    }
+    var written = new StoredReplication(List.of(), xml).document();
     // Not in the parser, which also reads stored documents.
     var ids = new HashSet<String>();
     for (var rule : written.rules()) {

@@ -32,7 +32,6 @@ import ninebark.metadata.Upload;
 
 /** POST /bucket/key?uploads. */
 record CreateMultipartUpload(Backend backend) implements Operation {
-  private static final int CONDITION_LEVEL = 3;
 
   @Override
   public S3Response handle(S3Request request) throws IOException {
@@ -93,7 +92,6 @@ record CreateMultipartUpload(Backend backend) implements Operation {
       return Optional.empty();
     }
     var name = request.headers().has("if-match") ? "if-match" : "if-none-match";
-    backend.requireLevel(CONDITION_LEVEL, name);
     backend.authorizer().authorizeCondition(request, precondition);
     PutObject.checkPreconditionEarly(backend, request, precondition);
     return request.headers().first(name).map(value -> new Header(name, value));

@@ -57,7 +57,6 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
       "The multipart upload initiate requested encryption. Subsequent part requests must include"
           + " the appropriate encryption parameters.";
   private static final int KEY_BYTES = 32;
-  private static final int CONTEXT_LEVEL = 3;
   private static final ObjectEncryption STORE = new ObjectEncryption(List.of(), Optional.empty());
 
   public ObjectEncryption {
@@ -67,7 +66,7 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
   /** Returns the encryption that a request, or else its bucket, asks for a new object. */
   public static ObjectEncryption requested(S3Request request, Backend backend) throws IOException {
     var context = EncryptionContext.of(request.headers());
-    return requested(request, backend, context).checked(backend, context);
+    return requested(request, backend, context).checked(context);
   }
 
   private static ObjectEncryption requested(
@@ -129,17 +128,14 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
       S3Request request, Backend backend, Optional<String> kmsKey, EncryptionContext context)
       throws IOException {
     var encryption = kmsKey.isPresent() ? ofKms(request, backend, kmsKey.get(), context) : STORE;
-    return encryption.checked(backend, context);
+    return encryption.checked(context);
   }
 
   /** Returns this encryption of a new object, unless the requested context would have no effect. */
-  private ObjectEncryption checked(Backend backend, EncryptionContext context) throws IOException {
-    if (!context.isEmpty()) {
-      if (EncryptionHeaders.kmsKey(attributes).isEmpty()) {
-        throw S3Error.INVALID_ARGUMENT.because(
-            "An encryption context needs " + ALGORITHM + ": aws:kms.");
-      }
-      backend.requireLevel(CONTEXT_LEVEL, EncryptionContext.HEADER);
+  private ObjectEncryption checked(EncryptionContext context) {
+    if (!context.isEmpty() && EncryptionHeaders.kmsKey(attributes).isEmpty()) {
+      throw S3Error.INVALID_ARGUMENT.because(
+          "An encryption context needs " + ALGORITHM + ": aws:kms.");
     }
     return this;
   }

@@ -56,7 +56,7 @@ final class ClockPoll {
           whenSent.put(request.getKey(), millis - TimeUnit.NANOSECONDS.toMillis(tripNanos));
         }
       } catch (ExecutionException _) {
-        // The server is offline, or runs release 0.2.0.
+        // The server is offline.
       } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted while reading the clocks of the machines");

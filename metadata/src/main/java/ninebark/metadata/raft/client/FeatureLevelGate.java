@@ -14,7 +14,6 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.Failures;
-import ninebark.storagenode.record.Since;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,7 +55,7 @@ public final class FeatureLevelGate implements AutoCloseable {
   private final BackgroundLoop loop;
   private final Deadline startupEnd = Deadline.after(STARTUP_TIME);
   private final Features features;
-  private volatile long clusterLevel = Since.FIRST;
+  private volatile long clusterLevel = Upgrade.OLDEST_LEVEL;
 
   /** End of the trial time; empty until all replicas run this release. */
   private Optional<Deadline> trialEnd = Optional.empty();
@@ -81,7 +80,7 @@ public final class FeatureLevelGate implements AutoCloseable {
     }
     lock.lock();
     try {
-      clusterLevel = index.query(new Query.ReadFeatureLevel());
+      readLevel();
       if (clusterLevel >= features.level()) {
         return IDLE_INTERVAL;
       }
@@ -115,7 +114,8 @@ public final class FeatureLevelGate implements AutoCloseable {
     if (clusterLevel >= features.level()) {
       return;
     }
-    if (message instanceof Command.PublishClusterMap) {
+    if (message instanceof Command.PublishClusterMap
+        || (message instanceof Command.ChangeClusterMap change && change.delta().epoch() == 1)) {
       beginStore();
     }
     int level = features.requiredLevel().applyAsInt(message);
@@ -150,10 +150,21 @@ public final class FeatureLevelGate implements AutoCloseable {
     return Optional.of((R) parts.stream().findFirst().flatMap(read::within));
   }
 
-  /** Uses all features of this release if no older one can have used the store. */
+  /** An index that is not set up yet has stored no level. */
+  private void readLevel() throws IOException {
+    clusterLevel = Math.max(index.query(new Query.ReadFeatureLevel()), Upgrade.OLDEST_LEVEL);
+  }
+
+  /**
+   * Gives a new store the level of this release, and with it the ledger, before it gets its first
+   * cluster map.
+   */
   private void beginStore() throws IOException {
     if (index.query(new Query.ReadClusterMap()).isEmpty()) {
-      var _ = finish();
+      var obstacle = finish().obstacle();
+      if (obstacle.isPresent()) {
+        throw new IOException("a new store needs all replicas of its index: " + obstacle.get());
+      }
     }
   }
 
@@ -176,7 +187,7 @@ public final class FeatureLevelGate implements AutoCloseable {
 
   private void refresh(int level) {
     try {
-      clusterLevel = index.query(new Query.ReadFeatureLevel());
+      readLevel();
       if (level > clusterLevel) {
         requireReplicas();
         throw new IOException(
@@ -223,7 +234,7 @@ public final class FeatureLevelGate implements AutoCloseable {
   public Upgrade state() throws IOException {
     lock.lock();
     try {
-      clusterLevel = index.query(new Query.ReadFeatureLevel());
+      readLevel();
       var obstacle = Optional.<String>empty();
       if (clusterLevel < features.level()) {
         try {

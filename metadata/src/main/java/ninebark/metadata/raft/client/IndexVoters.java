@@ -220,10 +220,7 @@ public final class IndexVoters implements AutoCloseable {
         .allMatch(
             voter ->
                 ProbeReply.request(client.connections(), voter.address())
-                    .handle(
-                        (reply, failure) ->
-                            failure != null
-                                || reply.filter(its -> its.server().staysAway()).isPresent())
+                    .handle((reply, failure) -> failure != null || reply.server().staysAway())
                     .join());
   }
 

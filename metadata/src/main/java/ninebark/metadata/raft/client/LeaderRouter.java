@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -132,7 +131,7 @@ public final class LeaderRouter implements AutoCloseable {
 
   private void search() {
     var search = new RouteSearch();
-    var probes = new HashMap<String, CompletableFuture<Optional<ProbeReply>>>();
+    var probes = new HashMap<String, CompletableFuture<ProbeReply>>();
     pause();
     while (keepsWatching()) {
       var whenProbed = route.get();
@@ -149,7 +148,7 @@ public final class LeaderRouter implements AutoCloseable {
         probes.clear();
       }
       pause();
-      var answers = new HashMap<String, Optional<ProbeReply>>();
+      var answers = new HashMap<String, ProbeReply>();
       for (var address : List.copyOf(probes.keySet())) {
         if (probes.get(address).isDone()) {
           var _ = probes.remove(address).thenAccept(reply -> answers.put(address, reply));

@@ -36,18 +36,15 @@ final class RouteSearch {
   /**
    * Returns the route to take after a round.
    *
-   * @param answers by the address of each replica that has answered; empty for release 0.2.0
+   * @param answers by the address of each replica that has answered
    */
-  Route next(Route route, Map<String, Optional<ProbeReply>> answers) {
+  Route next(Route route, Map<String, ProbeReply> answers) {
     var newest =
         answers.values().stream()
-            .flatMap(Optional::stream)
             .filter(reply -> reply.leader().isPresent() && reply.term() >= term)
             .max(Comparator.comparingLong(ProbeReply::term));
     var named = newest.flatMap(ProbeReply::leader);
-    // Release 0.2.0 names no leader here, so it may lead unnoticed. Otherwise it redirects.
-    boolean mayBeRight = answers.containsKey(route.leader) && answers.get(route.leader).isEmpty();
-    if (named.isEmpty() || (mayBeRight && !named.get().equals(route.leader))) {
+    if (named.isEmpty()) {
       return route;
     }
     term = newest.orElseThrow().term();
@@ -65,12 +62,8 @@ final class RouteSearch {
     steadyRounds = 0;
     var detours =
         answers.keySet().stream()
-            .filter(
-                each ->
-                    answers
-                        .get(each)
-                        .filter(reply -> reply.reachesLeader() && reply.leader().equals(named))
-                        .isPresent())
+            .filter(each -> answers.get(each).reachesLeader())
+            .filter(each -> answers.get(each).leader().equals(named))
             .sorted()
             .map(each -> new Route(address, Optional.of(each)))
             .toList();

@@ -91,18 +91,18 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
     volatile long reportNanos;
     volatile String address = "";
 
-    void finish(Optional<ProbeReply> reply, Throwable failure) {
+    void finish(ProbeReply reply, Throwable failure) {
       if (failure != null) {
         delay.fail();
         return;
       }
-      var next = reply.map(ProbeReply::server);
+      var next = reply.server();
       long now = System.nanoTime();
       delay.succeed(now);
-      if (!next.map(GroupHealth.Server::process).equals(report.map(GroupHealth.Server::process))) {
+      if (report.filter(last -> last.process().equals(next.process())).isEmpty()) {
         delay.reset();
       }
-      report = next;
+      report = Optional.of(next);
       reportNanos = now;
     }
   }

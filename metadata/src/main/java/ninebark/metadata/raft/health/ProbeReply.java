@@ -13,9 +13,9 @@ import ninebark.storagenode.record.RecordCodec;
 /**
  * A replica's answer to a probe: who leads its group, and how healthy its server is.
  *
- * <p>A probe is a request for the term whose body consists of zeros. Release 0.2.0 ignores that
- * body and returns its usual short response. Probe and reply are larger than a packet, so a link
- * that drops full packets counts as cut. The reply is the same padding and a {@link RecordRow}.
+ * <p>A probe is a request for the term whose body consists of zeros. Probe and reply are larger
+ * than a packet, so a link that drops full packets counts as cut. The reply is the same padding and
+ * a {@link RecordRow}.
  *
  * @param leader the leader's address
  * @param reachesLeader true if this replica can forward requests to the leader without delay
@@ -27,8 +27,8 @@ public record ProbeReply(
   private static final RecordRow<ProbeReply> FORMAT =
       new RecordRow<>("reply to a probe", 'h', RecordCodec.of(ProbeReply.class));
 
-  /** Probes a replica. The result is empty if it runs release 0.2.0. */
-  public static CompletableFuture<Optional<ProbeReply>> request(
+  /** Probes a replica. */
+  public static CompletableFuture<ProbeReply> request(
       ReplicaConnections connections, String address) {
     return connections.request(address, Kind.TERM, PADDING).thenApply(ProbeReply::decode);
   }
@@ -37,11 +37,8 @@ public record ProbeReply(
     return Arrays.equals(request, PADDING);
   }
 
-  private static Optional<ProbeReply> decode(byte[] response) {
-    return response.length < PADDING.length
-        ? Optional.empty()
-        : Optional.of(
-            FORMAT.decode(KEY, Arrays.copyOfRange(response, PADDING.length, response.length)));
+  private static ProbeReply decode(byte[] response) {
+    return FORMAT.decode(KEY, Arrays.copyOfRange(response, PADDING.length, response.length));
   }
 
   public byte[] encode() {

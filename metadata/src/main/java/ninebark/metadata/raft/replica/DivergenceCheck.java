@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Set;
 import ninebark.metadata.FailedCommands;
 import ninebark.metadata.Query;
-import ninebark.metadata.raft.storage.LogHistory;
 import ninebark.metadata.raft.storage.ReplicaRows;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
@@ -20,9 +19,6 @@ import org.slf4j.LoggerFactory;
  * Compares the {@code RunningDigest} of a replica with those of the other voters. They differ after
  * a bug, a fault of the memory, or if two builds apply a command differently. A replica that
  * differs from a majority counts as damaged and is resynced, even if it leads.
- *
- * <p>Release 0.2.0 has no digest. So until the upgrade is finished, only the failed commands are
- * compared, and the leader decides.
  *
  * <p>Threads: one of its own runs the check; any may read the result.
  */
@@ -72,7 +68,7 @@ final class DivergenceCheck implements AutoCloseable {
 
   private Duration run() {
     try {
-      var now = own();
+      var now = rows.read(new Query.ReadFailedCommands());
       if (!now.equals(failed)) {
         // After a crash, another build might replay the entry with another outcome.
         rows.flush();
@@ -90,16 +86,10 @@ final class DivergenceCheck implements AutoCloseable {
     return INTERVAL;
   }
 
-  private FailedCommands own() throws IOException {
-    return rows.read(new Query.ReadFailedCommands());
-  }
-
   private void compare() throws IOException {
     var own = rows.digest().at(sampleIndex);
     if (own.isPresent()) {
       compareDigests(own.get());
-    } else if (rows.read(new Query.ReadFeatureLevel()) < LogHistory.LEVEL) {
-      compareFailures();
     }
   }
 
@@ -136,18 +126,6 @@ final class DivergenceCheck implements AutoCloseable {
         // The resync would interrupt the report, but must not depend on it.
         hasDiverged = isOutvoted;
       }
-    }
-  }
-
-  private void compareFailures() throws IOException {
-    if (index.isLeader()) {
-      return;
-    }
-    var before = own();
-    if (!index.query(new Query.ReadFailedCommands()).equals(before)) {
-      // The leader may only be ahead. Afterwards, its state lies between two of this replica.
-      index.awaitCaughtUp();
-      hasDiverged |= own().equals(before);
     }
   }
 

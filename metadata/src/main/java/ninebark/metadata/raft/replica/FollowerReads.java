@@ -22,7 +22,6 @@ import ninebark.metadata.raft.storage.ReplicaRows;
  */
 final class FollowerReads {
   private final ReplicaRows rows;
-  private volatile boolean isUpgraded;
 
   /**
    * @param isOwn true if the result comes from the rows in this process
@@ -49,7 +48,7 @@ final class FollowerReads {
       throws IOException {
     var applied = rows.applied();
     // An applied entry of the leader's term proves that both have the same history.
-    if (applied.term() != term || !isUpgraded()) {
+    if (applied.term() != term) {
       return Optional.empty();
     }
     var response =
@@ -71,15 +70,6 @@ final class FollowerReads {
   boolean hasCaughtUp(Query.OfFollower follower) {
     var applied = rows.applied();
     return follower.term() == applied.term() && follower.appliedIndex() >= applied.index();
-  }
-
-  private boolean isUpgraded() throws IOException {
-    if (!isUpgraded) {
-      isUpgraded =
-          read(new Query.ReadFeatureLevel()).map(Answer::result).orElse(0L)
-              >= Query.OfFollower.LEVEL;
-    }
-    return isUpgraded;
   }
 
   /** Reads the rows as they are; the result is empty if they are damaged or closed. */

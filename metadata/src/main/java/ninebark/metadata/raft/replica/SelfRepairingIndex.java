@@ -76,7 +76,7 @@ public final class SelfRepairingIndex
   private volatile RaftIndex replica;
   private volatile State state;
 
-  /** A leader of release 0.2.0 stops a removed replica again after each of its restarts. */
+  /** Limits the restarts of a replica that stops again after each of them. */
   private Deadline nextRestart = Deadline.after(Duration.ZERO);
 
   private volatile boolean isClosed;

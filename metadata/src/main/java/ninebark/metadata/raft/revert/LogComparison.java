@@ -18,14 +18,12 @@ import org.apache.ratis.server.protocol.TermIndex;
 /**
  * The request with which a replica compares its log with that of another voter.
  *
- * <p>It is the body of a request for the term. Release 0.2.0 ignores that body and returns its
- * usual response, so an upgrade needs no negotiation. Request and response are {@link RecordRow}s.
+ * <p>It is the body of a request for the term. Request and response are {@link RecordRow}s.
  *
  * @param commit the last entry that the sender knows to be committed
  * @param receiverIndex the highest commit index of the receiver that the sender has seen
  */
 public record LogComparison(String sender, Optional<Commit> commit, Optional<Long> receiverIndex) {
-  private static final int OLD_RESPONSE_BYTES = 2 * Long.BYTES;
   private static final byte[] KEY = "ninebark-comparison".getBytes(StandardCharsets.US_ASCII);
   private static final RecordRow<LogComparison> REQUEST =
       new RecordRow<>("comparison", 'q', RecordCodec.of(LogComparison.class));
@@ -66,8 +64,7 @@ public record LogComparison(String sender, Optional<Commit> commit, Optional<Lon
     return REQUEST.decode(KEY, message);
   }
 
-  /** Sends the request. The result is empty if the receiver runs release 0.2.0. */
-  Optional<Result> send(IndexVoters voters, String address) throws IOException {
+  Result send(IndexVoters voters, String address) throws IOException {
     try {
       var response =
           voters
@@ -75,9 +72,7 @@ public record LogComparison(String sender, Optional<Commit> commit, Optional<Lon
               .connections()
               .request(address, Kind.TERM, REQUEST.encode(KEY, this))
               .get();
-      return response.length == OLD_RESPONSE_BYTES
-          ? Optional.empty()
-          : Optional.of(RESULT.decode(KEY, response));
+      return RESULT.decode(KEY, response);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while comparing logs of the index");
@@ -97,9 +92,10 @@ public record LogComparison(String sender, Optional<Commit> commit, Optional<Lon
     }
     long term = voters.standing(self).term();
     for (var leader : voters.list().stream().filter(IndexVoters.Voter::isLeader).toList()) {
-      var result = new LogComparison(self, commit, Optional.empty()).send(voters, leader.address());
-      if (result.isEmpty() || result.get().leadsSince(term)) {
-        return result.filter(Result::lacksCommit).isPresent();
+      var result =
+          new LogComparison(self, commit, Optional.empty()).send(voters, leader.address());
+      if (result.leadsSince(term)) {
+        return result.lacksCommit();
       }
     }
     throw new IOException("the leader of the index changed while its log was compared");

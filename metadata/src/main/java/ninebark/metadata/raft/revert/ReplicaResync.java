@@ -31,7 +31,7 @@ import org.apache.ratis.server.protocol.TermIndex;
  * <pre>
  * joined    text: "ninebark-joined 1", "index N", crc32c: the folder was empty at this log index
  * newcomer  text: "ninebark-newcomer 1", "term N", "index N", crc32c: the replica was no voter at
- *           this position, and has lost no entry since. It is optional, and 0.1.0 ignores it
+ *           this position, and has lost no entry since. It is optional
  * resync    text: "ninebark-resync 1", crc32c: exists from the decision to resync until the end
  * </pre>
  */

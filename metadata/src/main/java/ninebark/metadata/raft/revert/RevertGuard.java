@@ -194,11 +194,11 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
     }
     // A candidate that joined while this replica was offline has no known address.
     var candidate = peer(request.getServerRequest().getRequestorId(), List.of());
-    if (candidate.isPresent()
-        && compare(candidate.get())
-            .filter(its -> its.lacksCommit() || !its.isComplete())
-            .isPresent()) {
-      throw refusal("does not vote for " + candidate.get().getId() + ", which has lost entries");
+    if (candidate.isPresent()) {
+      var result = compare(candidate.get());
+      if (result.lacksCommit() || !result.isComplete()) {
+        throw refusal("does not vote for " + candidate.get().getId() + ", which has lost entries");
+      }
     }
     if (isReverted() && floor.filter(least -> least.isReachedBy(ofCandidate)).isEmpty()) {
       throw refusal("was reverted, and waits for a candidate with all entries");
@@ -248,10 +248,10 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
           compare(
               peer(sender.leader, known)
                   .orElseThrow(() -> refusal("does not know its leader's address")));
-      if (result.filter(its -> !its.leadsSince(sender.term) || !its.isComplete()).isPresent()) {
+      if (!result.leadsSince(sender.term) || !result.isComplete()) {
         throw refusal("the sender was reverted, or does not lead any more");
       }
-      if (result.filter(Result::lacksCommit).isPresent()) {
+      if (result.lacksCommit()) {
         refuse(sender, "lacks committed entries");
       }
     }
@@ -303,9 +303,9 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
                     .map(ProtoUtils::toRaftPeer));
   }
 
-  private Optional<Result> compare(RaftPeer other) throws IOException {
+  private Result compare(RaftPeer other) throws IOException {
     var name = other.getId().toString();
-    Optional<Result> result;
+    Result result;
     try {
       result =
           new LogComparison(folder.replica(), file.commit(), commitIndexOf(name))
@@ -313,7 +313,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
     } catch (IOException offline) {
       throw refusal("cannot compare its log with " + name + ": " + Failures.describe(offline));
     }
-    expectIndex(result.flatMap(Result::senderIndex), name);
+    expectIndex(result.senderIndex(), name);
     return result;
   }
 
@@ -470,7 +470,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
 
   private Optional<Result> compareIfOnline(String id, String address) throws IOException {
     try {
-      return compare(RaftPeer.newBuilder().setId(id).setAddress(address).build());
+      return Optional.of(compare(RaftPeer.newBuilder().setId(id).setAddress(address).build()));
     } catch (ServerNotReadyException offline) {
       LOG.debug("replica {} of the index does not respond", id, offline);
       return Optional.empty();

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.RecordRow;
@@ -24,8 +25,6 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
  * @param anchors oldest first
  */
 public record LogHistory(List<EntryId> anchors) {
-  /** The feature level from which the rows have an outline. */
-  public static final int LEVEL = 3;
 
   /** Enough for a replica that was offline during 250 elections. */
   private static final int MAX_ANCHORS = 512;
@@ -76,7 +75,7 @@ public record LogHistory(List<EntryId> anchors) {
   public LogHistory add(EntryId entry, Draft changes) {
     boolean isAnchor =
         anchors.isEmpty()
-            ? changes.number(Family.SYSTEM, RowKeys.LEVEL).orElse(0L) >= LEVEL
+            ? changes.number(Family.SYSTEM, RowKeys.LEVEL).orElse(0L) >= Upgrade.OLDEST_LEVEL
             : entry.checksum.isEmpty() || anchors.getLast().checksum.isEmpty();
     if (!isAnchor) {
       return this;

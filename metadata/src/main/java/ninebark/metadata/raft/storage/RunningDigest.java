@@ -2,6 +2,7 @@ package ninebark.metadata.raft.storage;
 
 import com.dynatrace.hash4j.hashing.Hashing;
 import java.util.Optional;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.RowKeys;
@@ -9,9 +10,10 @@ import ninebark.metadata.rows.Rows;
 import ninebark.metadata.state.Draft;
 
 /**
- * The digest of all changes that a replica has applied since feature level 3. Each entry's digest
- * includes the previous one, so replicas that differed once differ at each later entry. The newest
- * digest is a row, and those of the last entries stay in memory for {@code DivergenceCheck}.
+ * The digest of all changes that a replica has applied since the log has reached {@link
+ * Upgrade#OLDEST_LEVEL}. Each entry's digest includes the previous one, so replicas that differed
+ * once differ at each later entry. The newest digest is a row, and those of the last entries stay
+ * in memory for {@code DivergenceCheck}.
  *
  * <p>Threads: the updater's adds; any may read.
  */
@@ -50,7 +52,7 @@ public final class RunningDigest {
    * A partition that is older than the upgrade does not know the level, but gets the store's time.
    */
   private static boolean isUpgraded(Rows rows) {
-    return rows.number(Family.SYSTEM, RowKeys.LEVEL).orElse(0L) >= LogHistory.LEVEL
+    return rows.number(Family.SYSTEM, RowKeys.LEVEL).orElse(0L) >= Upgrade.OLDEST_LEVEL
         || rows.get(Family.SYSTEM, RowKeys.TIME).isPresent();
   }
 

@@ -68,7 +68,7 @@ public final class ReplicaService implements GrpcServices.Customizer {
      * A partition of which the server should have a replica; sent to that of the root partition.
      */
     INVITATION(8),
-    /** A request for the leader, from a client that cannot reach it. Release 0.2.0 lacks this. */
+    /** A request for the leader, from a client that cannot reach it. */
     FORWARD(144);
 
     /** Maximum requests of one client that have no response yet. */

@@ -14,12 +14,12 @@ class RouteSearchTest {
   private final RouteSearch search = new RouteSearch();
   private Route route = Route.to("a");
 
-  private static Optional<ProbeReply> names(String leader, long term, boolean reachesIt) {
+  private static ProbeReply names(String leader, long term, boolean reachesIt) {
     var server = new GroupHealth.Server("", ProbeDelay.Reading.NONE, 0, Map.of(), false, 0);
-    return Optional.of(new ProbeReply(term, Optional.of(leader), reachesIt, server));
+    return new ProbeReply(term, Optional.of(leader), reachesIt, server);
   }
 
-  private Route after(int roundCount, Map<String, Optional<ProbeReply>> answers) {
+  private Route after(int roundCount, Map<String, ProbeReply> answers) {
     for (int round = 0; round < roundCount; round++) {
       route = search.next(route, answers);
     }
@@ -41,19 +41,5 @@ class RouteSearchTest {
     assertThat(after(1, Map.of("a", names("a", 1, false), "b", names("b", 2, false))))
         .isEqualTo(Route.to("b"));
     assertThat(after(1, Map.of("a", names("a", 1, false)))).isEqualTo(Route.to("b"));
-  }
-
-  @Test
-  void release_020_may_lead_but_never_forwards() {
-    assertThat(after(5, Map.of("b", Optional.empty(), "c", names("a", 1, false))))
-        .isEqualTo(Route.to("a"));
-    assertThat(after(5, Map.of("b", Optional.empty(), "c", names("b", 2, true))))
-        .isEqualTo(Route.to("b"));
-  }
-
-  @Test
-  void an_outdated_replica_draws_no_client_away_from_release_020() {
-    assertThat(after(5, Map.of("a", Optional.empty(), "b", names("b", 1, false))))
-        .isEqualTo(Route.to("a"));
   }
 }

@@ -59,7 +59,7 @@ class DivergenceCheckTest {
   }
 
   @Test
-  void there_is_no_digest_while_release_020_may_run() {
+  void the_replay_of_a_log_below_the_oldest_level_has_no_digest() {
     assertThat(digestOf(2, false, 1, 2, 3)).isEmpty();
   }
 }

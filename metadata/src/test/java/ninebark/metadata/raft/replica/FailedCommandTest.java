@@ -18,11 +18,11 @@ import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.fixture.HostileCommands;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.routing.PartitionedIndex;
-import ninebark.metadata.raft.storage.LogHistory;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
@@ -82,7 +82,7 @@ class FailedCommandTest {
     try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
         var remote = group.connect()) {
       group.startAll();
-      remote.submit(new Command.RaiseFeatureLevel(LogHistory.LEVEL));
+      remote.submit(new Command.RaiseFeatureLevel(Upgrade.OLDEST_LEVEL));
       failOnce(remote);
       group.commonHash();
       var id = group.follower();

@@ -35,12 +35,10 @@ class FollowerReadsTest {
   @TempDir Path folder;
 
   @Test
-  void a_follower_asks_the_leader_once_for_each_scope_after_the_upgrade() throws Exception {
+  void a_follower_asks_the_leader_once_for_each_scope() throws Exception {
     try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT)) {
       group.startAll();
       // The counts are repeated if an election comes in between.
-      Waiting.await(() -> messagesOfThreeQueries(group) == 3);
-      group.replica(group.leader()).submit(new Command.RaiseFeatureLevel(Query.OfFollower.LEVEL));
       Waiting.await(() -> messagesOfThreeQueries(group) == 1);
 
       Waiting.await(() -> messagesOfReadsAfterWrites(group) == 10);

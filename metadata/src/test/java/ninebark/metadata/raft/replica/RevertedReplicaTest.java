@@ -27,6 +27,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.VersionState;
 import ninebark.metadata.fixture.LiveFolder;
 import ninebark.metadata.raft.IndexLimits;
@@ -36,7 +37,6 @@ import ninebark.metadata.raft.revert.DrivePositions;
 import ninebark.metadata.raft.revert.KeptReplicas;
 import ninebark.metadata.raft.revert.ReplicaResync;
 import ninebark.metadata.raft.routing.PartitionedIndex;
-import ninebark.metadata.raft.storage.LogHistory;
 import ninebark.metadata.recovery.LostWrites;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -85,7 +85,7 @@ class RevertedReplicaTest {
     start("r1", "r2", "r3");
     client = connect();
     bucket = GroupTest.bucket(client);
-    client.submit(new Command.RaiseFeatureLevel(LogHistory.LEVEL));
+    client.submit(new Command.RaiseFeatureLevel(Upgrade.OLDEST_LEVEL));
     put("old");
     awaitEqual();
   }

@@ -209,7 +209,6 @@ class PartitionedIndexTest {
 
   /** One run of random requests. */
   private static final class Run {
-    private int stepCount;
     private final Random random;
     private final Map<UUID, MemoryPartition> partitions = new LinkedHashMap<>();
     private final AtomicInteger callsLeft = new AtomicInteger(Integer.MAX_VALUE);
@@ -309,11 +308,6 @@ class PartitionedIndexTest {
       var bucket = bucket();
       var key = key();
       authorize(bucket);
-      // Splits and merges meet ledgers that are absent, incomplete and complete.
-      if (++stepCount > 20 && stepCount % 4 == 0) {
-        var all = split.partitions();
-        all.get(stepCount / 4 % all.size()).submit(new Command.BuildLedger(2));
-      }
       switch (random.nextInt(21)) {
         case 0, 1, 2 -> put(bucket, key);
         case 3 -> both(new Command.DeleteObject(bucket.id(), key, Precondition.NONE));
@@ -996,7 +990,6 @@ class PartitionedIndexTest {
       for (var partition : split.partitions()) {
         while (collectGarbage(partition)) {}
       }
-      ExpectedLedger.build(split);
       ExpectedLedger.check(split);
       both(new Command.RaiseGcWatermark(4));
       deleteAll(split);
@@ -1590,7 +1583,6 @@ class PartitionedIndexTest {
           .as("seed %s", seed)
           .flatMap(each -> each.extents().stream().map(Extent::stripe).toList())
           .noneMatch(erased::contains);
-      ExpectedLedger.build(recovered);
       ExpectedLedger.check(recovered);
       run.buckets.clear();
       run.buckets.addAll(recovered.query(new Query.ListAllBuckets(new BucketId(0), 100)));
