@@ -104,9 +104,10 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
   private static final double NEGLIGIBLE_SHARE = 0.005;
 
   /**
-   * Each pass leaves less to move than the one before. If a pass moves more than this part of the
-   * last one, it moves what clients have written meanwhile; the choice of groups for new stripes
-   * balances that.
+   * The passes leave less and less to move, although not steadily. So the second pass may move this
+   * part of what the first has moved, and the limit shrinks by the same factor with each further
+   * pass. A pass above its limit moves what clients have written meanwhile; the choice of groups
+   * for new stripes balances that.
    */
   private static final double PROGRESS_SHARE = 0.5;
 
@@ -127,8 +128,11 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
   /** The time since when this process, as the leader, has stripes to move. */
   private volatile Optional<Instant> dueSince = Optional.empty();
 
-  /** Number of stripes that the last complete pass moved, the highest number if there was none. */
-  private long movedBefore = Long.MAX_VALUE;
+  /**
+   * The most stripes that the running pass may move if another is to follow; infinite for the
+   * first.
+   */
+  private double passLimit = Double.POSITIVE_INFINITY;
 
   /** The last stripe of the ledger that the running pass has considered. */
   private Optional<Ledger.Position> cursor = Optional.empty();
@@ -220,7 +224,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
               current.balancing() && Relocation.isComplete(current)
                   ? Relocation.setBalancing(current, false)
                   : new Relocation.Result.Refused("there is more to balance"));
-      movedBefore = Long.MAX_VALUE;
+      passLimit = Double.POSITIVE_INFINITY;
       dueSince = Optional.empty();
       LOG.info("disks are balanced; {} stripes were moved since the start", movedStripes());
     }
@@ -283,9 +287,8 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
 
     /** Notes the end of a pass that has moved so many stripes; returns true if none must follow. */
     boolean ends(long movedCount) {
-      boolean balanced =
-          movedCount <= NEGLIGIBLE_SHARE * seen || movedCount > PROGRESS_SHARE * movedBefore;
-      movedBefore = movedCount;
+      boolean balanced = movedCount <= NEGLIGIBLE_SHARE * seen || movedCount > passLimit;
+      passLimit = PROGRESS_SHARE * (Double.isInfinite(passLimit) ? (double) movedCount : passLimit);
       return balanced;
     }
 
