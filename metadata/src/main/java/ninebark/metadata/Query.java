@@ -14,6 +14,7 @@ import java.util.stream.Gatherers;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.ClusterMapDelta;
 import ninebark.storagenode.StripeId;
+import ninebark.storagenode.record.Since;
 
 /**
  * A linearizable query of the index. It reads one snapshot, which contains everything that was

@@ -24,8 +24,8 @@ import ninebark.storagenode.StripeId;
  *
  * <ul>
  *   <li>An index with one partition has the totals and the queue of the {@link Ledger}.
- *   <li>In a split index, each partition's ledger takes the blobs that another partition
- *       references for deleted. So the packs are listed, one {@link Window} in each round.
+ *   <li>In a split index, each partition's ledger takes the blobs that another partition references
+ *       for deleted. So the packs are listed, one {@link Window} in each round.
  * </ul>
  */
 sealed interface PackSearch {

@@ -51,9 +51,14 @@ class PackCompactorTest {
         }
 
         @Override
+        public List<Index> partitions() {
+          return List.of(this);
+        }
+
+        @Override
         public <R> R query(Query<R> query) {
           var result = index.query(query);
-          if (query instanceof Query.ListPacks) {
+          if (query instanceof Query.ReadLedgerTotals) {
             afterListing.run();
           }
           return result;

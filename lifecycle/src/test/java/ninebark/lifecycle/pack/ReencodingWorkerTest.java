@@ -247,15 +247,16 @@ class ReencodingWorkerTest {
     runUntilDone();
     assertThat(schemeOf("one", 1, "STANDARD")).isEqualTo(NEW);
     assertThat(schemeOf("one", 1, "GLACIER_IR")).isEqualTo(COLD);
-    assertThat(status("all").counts().examined()).isEqualTo(2);
+    assertThat(status(Reencoding.QUEUED).counts().examined()).isEqualTo(2);
     assertThat(schemeOf(snapshots.value(), 1, "STANDARD")).isEqualTo(OLD);
     now = now.plus(Duration.ofDays(1));
     runUntilDone();
-    assertThat(status("all").counts()).isEqualTo(new Reencoding.Counts(1, 1, LENGTH, 0));
+    assertThat(status(Reencoding.QUEUED).counts())
+        .isEqualTo(new Reencoding.Counts(1, 1, LENGTH, 0));
 
     now = now.plus(Duration.ofDays(1));
     runUntilDone();
-    assertThat(status("all").counts()).isEqualTo(Reencoding.Counts.ZERO);
+    assertThat(status(Reencoding.QUEUED).counts()).isEqualTo(Reencoding.Counts.ZERO);
   }
 
   @ParameterizedTest

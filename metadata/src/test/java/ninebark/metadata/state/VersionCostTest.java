@@ -271,7 +271,8 @@ class VersionCostTest {
 
     var replaced = submit(put("a", stripes(1)));
 
-    assertThat(replaced.touched()).isLessThanOrEqualTo(FEW);
+    // The ledger follows both the new version and the replaced one.
+    assertThat(replaced.touched()).isLessThanOrEqualTo(FEW + 2);
     assertThat(replaced.written()).isLessThanOrEqualTo(FEW);
     assertThat(new QueryEvaluator(rows).evaluate(new Query.CountGarbage()))
         .isEqualTo(new Query.Count(1, 4 << 20));
@@ -409,11 +410,12 @@ class VersionCostTest {
 
     var inline = submit(put("second", new Content.Inline(new byte[9])));
 
-    // The submitter, its replies, the state, the bucket, two counters, the object itself, and the
-    // progress of the ledger.
-    assertThat(inline.touched()).isEqualTo(8);
-    // The object, its bytes, two counters, the state, the submitter, its old and new replies.
-    assertThat(inline.written()).isEqualTo(8);
+    // The submitter, its replies, the state, the bucket, two counters, the object itself; and for
+    // the ledger its progress, the previous row of the object, and the total of the class.
+    assertThat(inline.touched()).isEqualTo(10);
+    // The object, its bytes, two counters, the total of the class, the state, the submitter, and
+    // its old and new replies.
+    assertThat(inline.written()).isEqualTo(9);
     assertThat(((Reply.PutObject.Stored) inline.reply()).lastModified())
         .isEqualTo(Instant.ofEpochMilli(1_000 + sequence));
   }

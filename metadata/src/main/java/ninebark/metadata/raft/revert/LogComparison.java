@@ -92,8 +92,7 @@ public record LogComparison(String sender, Optional<Commit> commit, Optional<Lon
     }
     long term = voters.standing(self).term();
     for (var leader : voters.list().stream().filter(IndexVoters.Voter::isLeader).toList()) {
-      var result =
-          new LogComparison(self, commit, Optional.empty()).send(voters, leader.address());
+      var result = new LogComparison(self, commit, Optional.empty()).send(voters, leader.address());
       if (result.leadsSince(term)) {
         return result.lacksCommit();
       }
