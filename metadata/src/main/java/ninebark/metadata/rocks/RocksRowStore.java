@@ -6,13 +6,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rows.Cursor;
 import ninebark.metadata.rows.DamagedRowException;
@@ -42,9 +40,9 @@ import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
+import org.rocksdb.Snapshot;
 import org.rocksdb.Status;
 import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.WriteBatch;
@@ -87,6 +85,7 @@ public final class RocksRowStore implements AutoCloseable {
   private final RocksDB db;
   private final RocksCheckpoint checkpoints;
   private final Map<Family, ColumnFamilyHandle> families;
+  private final Map<Family, EmptyRanges> emptyRanges = new EnumMap<>(Family.class);
   private final List<AutoCloseable> owned;
   private final WriteOptions withoutLog;
   private final CompactRangeOptions shrinking = new CompactRangeOptions();
@@ -110,7 +109,8 @@ public final class RocksRowStore implements AutoCloseable {
     owned.add(shrinking);
     var options = new ReadOptions();
     owned.add(options);
-    this.live = new DeferredChanges(new StoredRows(options, ReadOptions::new));
+    families.keySet().forEach(family -> emptyRanges.put(family, new EmptyRanges()));
+    this.live = new DeferredChanges(new StoredRows(options, Optional.empty()));
     this.applied = positionOf(live).orElse(AppliedPosition.NONE);
     this.stored = applied;
     this.flushed = applied;
@@ -356,10 +356,12 @@ public final class RocksRowStore implements AutoCloseable {
   }
 
   private void store(Draft changes, AppliedPosition position) throws IOException {
+    long sequence = db.getLatestSequenceNumber() + 1;
     try (var batch = new WriteBatch()) {
       changes.forEach(
           (family, key, value) -> {
             if (value.isPresent()) {
+              emptyRanges.get(family).beforeWrite(key, sequence);
               batch.put(families.get(family), key, value.get());
             } else {
               batch.delete(families.get(family), key);
@@ -559,7 +561,7 @@ public final class RocksRowStore implements AutoCloseable {
     }
   }
 
-  private static UncheckedIOException unreadable(RocksDBException e) {
+  static UncheckedIOException unreadable(RocksDBException e) {
     return new UncheckedIOException(failure("cannot read the rows of the index", e));
   }
 
@@ -571,36 +573,14 @@ public final class RocksRowStore implements AutoCloseable {
     }
   }
 
-  /**
-   * @param options for this search alone; closed afterwards
-   */
-  private Optional<Row> last(ReadOptions options, Family family, byte[] atMost, byte[] atLeast) {
-    // Without the bound, RocksDB would step over all deleted rows before the range.
-    try (var start = new Slice(atLeast);
-        var bounded = options.setIterateLowerBound(start);
-        var iterator = db.newIterator(families.get(family), bounded)) {
-      iterator.seekForPrev(atMost);
-      if (iterator.isValid()) {
-        return Optional.of(new Row(iterator.key(), iterator.value()));
-      }
-      iterator.status();
-      return Optional.empty();
-    } catch (RocksDBException e) {
-      throw unreadable(e);
-    }
-  }
-
   /** The rows in RocksDB, as they are now or in a snapshot. */
   private final class StoredRows implements Rows {
     private final ReadOptions options;
-    private final Supplier<ReadOptions> newOptions;
+    private final Optional<Snapshot> snapshot;
 
-    /**
-     * @param newOptions returns the same options for a search, which changes and closes them
-     */
-    StoredRows(ReadOptions options, Supplier<ReadOptions> newOptions) {
+    StoredRows(ReadOptions options, Optional<Snapshot> snapshot) {
       this.options = options;
-      this.newOptions = newOptions;
+      this.snapshot = snapshot;
     }
 
     @Override
@@ -610,23 +590,41 @@ public final class RocksRowStore implements AutoCloseable {
 
     @Override
     public Optional<Row> last(Family family, byte[] atMost, byte[] atLeast) {
-      return RocksRowStore.this.last(newOptions.get(), family, atMost, atLeast);
+      var source = open(family);
+      try {
+        return source.last(atLeast, RowKeys.justAfter(atMost));
+      } finally {
+        release(source);
+      }
     }
 
     @Override
     public Cursor scan(Family family, byte[] from, byte[] until) {
-      return new RocksCursor(family, newOptions.get(), from, until);
+      var source = open(family);
+      return new RocksCursor(source, from, until, () -> release(source));
+    }
+
+    /** A scan may use several iterators, which must all see the same rows. */
+    private RocksCursor.Source open(Family family) {
+      return new RocksCursor.Source(
+          db, families.get(family), emptyRanges.get(family), snapshot.orElseGet(db::getSnapshot));
+    }
+
+    private void release(RocksCursor.Source source) {
+      if (snapshot.isEmpty()) {
+        db.releaseSnapshot(source.snapshot());
+      }
     }
   }
 
   /** A snapshot of the rows. Threads: one. */
   public final class View implements Rows, AutoCloseable {
-    private final org.rocksdb.Snapshot snapshot = db.getSnapshot();
+    private final Snapshot snapshot = db.getSnapshot();
     private final ReadOptions options = new ReadOptions().setSnapshot(snapshot);
     private final Rows rows;
 
     private View(Optional<Draft> deferred) {
-      var then = new StoredRows(options, () -> new ReadOptions().setSnapshot(snapshot));
+      var then = new StoredRows(options, Optional.of(snapshot));
       rows = deferred.isPresent() ? deferred.get().over(then) : then;
     }
 
@@ -650,110 +648,6 @@ public final class RocksRowStore implements AutoCloseable {
       options.close();
       db.releaseSnapshot(snapshot);
       snapshot.close();
-    }
-  }
-
-  /** Copies keys and values into reused arrays, and only when they are requested. */
-  private final class RocksCursor implements Cursor {
-    private final ReadOptions options;
-    private final byte[] from;
-    private final Slice end;
-    private final RocksIterator iterator;
-    private byte[] key = new byte[128];
-    private byte[] value = new byte[512];
-    private int keyLength = -1;
-    private int valueLength = -1;
-    private boolean valid;
-
-    RocksCursor(Family family, ReadOptions options, byte[] from, byte[] until) {
-      this.options = options;
-      this.from = from;
-      this.end = new Slice(until);
-      options.setIterateUpperBound(end);
-      this.iterator = db.newIterator(families.get(family), options);
-      iterator.seek(from);
-      moved();
-    }
-
-    private void moved() {
-      keyLength = -1;
-      valueLength = -1;
-      valid = iterator.isValid();
-      if (!valid) {
-        try {
-          iterator.status();
-        } catch (RocksDBException e) {
-          throw unreadable(e);
-        }
-      }
-    }
-
-    @Override
-    public boolean isValid() {
-      return valid;
-    }
-
-    @Override
-    public void next() {
-      iterator.next();
-      moved();
-    }
-
-    @Override
-    public void seek(byte[] target) {
-      iterator.seek(Arrays.compareUnsigned(target, from) < 0 ? from : target);
-      moved();
-    }
-
-    private void readKey() {
-      if (keyLength < 0) {
-        keyLength = iterator.key(key);
-        if (keyLength > key.length) {
-          key = new byte[keyLength * 2];
-          keyLength = iterator.key(key);
-        }
-      }
-    }
-
-    private void readValue() {
-      if (valueLength < 0) {
-        valueLength = iterator.value(value);
-        if (valueLength > value.length) {
-          value = new byte[valueLength * 2];
-          valueLength = iterator.value(value);
-        }
-      }
-    }
-
-    @Override
-    public byte[] key() {
-      readKey();
-      return key;
-    }
-
-    @Override
-    public int keyLength() {
-      readKey();
-      return keyLength;
-    }
-
-    @Override
-    public byte[] value() {
-      readValue();
-      return value;
-    }
-
-    @Override
-    public int valueLength() {
-      readValue();
-      return valueLength;
-    }
-
-    @Override
-    public void close() {
-      iterator.close();
-      options.close();
-      end.close();
     }
   }
 }
