@@ -14,6 +14,7 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeId;
+import ninebark.storagenode.record.Since;
 
 /**
  * A change of the index. Raft replicates it, and the state machine applies it. The state machine
@@ -930,11 +931,24 @@ public sealed interface Command<R extends Reply> {
      * @param noncurrentSince creation time of the next newer version
      * @param tags of an object
      * @param keepNewest number of newer noncurrent objects that must exist
+     * @param markerRunEnds as in {@link LifecycleCandidate.Status.Noncurrent}
      */
-    record Noncurrent(VersionId version, Instant noncurrentSince, List<Tag> tags, int keepNewest)
+    record Noncurrent(
+        VersionId version,
+        Instant noncurrentSince,
+        List<Tag> tags,
+        int keepNewest,
+        @Since(4) List<Long> markerRunEnds)
         implements VersionTarget {
       public Noncurrent {
         tags = List.copyOf(tags);
+        markerRunEnds = List.copyOf(markerRunEnds);
+      }
+
+      /** A version above which there are few delete markers. */
+      public Noncurrent(
+          VersionId version, Instant noncurrentSince, List<Tag> tags, int keepNewest) {
+        this(version, noncurrentSince, tags, keepNewest, List.of());
       }
     }
 

@@ -3,6 +3,7 @@ package ninebark.metadata;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import ninebark.storagenode.record.Since;
 
 /** One version with the properties that lifecycle rules evaluate. */
 public record LifecycleCandidate(
@@ -21,8 +22,21 @@ public record LifecycleCandidate(
      *
      * @param noncurrentSince creation time of the next newer version that still exists
      * @param newerObjectCount number of newer noncurrent versions, without delete markers
+     * @param markerRunEnds the numbers of those objects down to this version that a rule may keep,
+     *     and that lie directly below a long run of delete markers. With them, the state machine
+     *     counts the newer objects again without stepping over the markers
      */
-    record Noncurrent(Instant noncurrentSince, int newerObjectCount) implements Status {}
+    record Noncurrent(
+        Instant noncurrentSince, int newerObjectCount, @Since(4) List<Long> markerRunEnds)
+        implements Status {
+      /** The most noncurrent versions that a rule can keep by their number, as in S3. */
+      public static final int MAX_KEPT = 100;
+
+      /** A version above which there are few delete markers. */
+      public Noncurrent(Instant noncurrentSince, int newerObjectCount) {
+        this(noncurrentSince, newerObjectCount, List.of());
+      }
+    }
   }
 
   /** An object or a delete marker. */

@@ -3,6 +3,7 @@ package ninebark.metadata;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import ninebark.storagenode.record.Since;
 
 /** A page of versions for lifecycle rules, by key and then newest first. */
 public record LifecycleCandidatePage(
@@ -29,6 +30,13 @@ public record LifecycleCandidatePage(
    * @param created creation time of that version
    * @param noncurrentObjectCount noncurrent versions of the key returned so far, without delete
    *     markers
+   * @param markerCount the number of consecutive delete markers with which the page ends
+   * @param markerRunEnds as in {@link LifecycleCandidate.Status.Noncurrent}
    */
-  public record KeyPosition(long number, Instant created, int noncurrentObjectCount) {}
+  public record KeyPosition(
+      long number,
+      Instant created,
+      int noncurrentObjectCount,
+      @Since(4) int markerCount,
+      @Since(4) List<Long> markerRunEnds) {}
 }

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import ninebark.storagenode.record.Since;
 
 /** Replies to commands. Each command has a sealed type of its own. */
 public sealed interface Reply {
@@ -46,6 +47,13 @@ public sealed interface Reply {
    * Callers of {@link Index} get a {@link CommandFailedException}.
    */
   record Failed() implements Reply {}
+
+  /**
+   * The log entry has spent its budget of work before this command was finished. Its submitter
+   * sends it again in a later entry, so callers of {@link Index} never get this reply.
+   */
+  @Since(4)
+  record Deferred() implements Reply {}
 
   /**
    * @param isFinished true if no row of another partition is left

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.stream.Stream;
 
 /**
@@ -16,7 +17,8 @@ import java.util.stream.Stream;
  */
 public final class FairQueue<T> {
   /** Items by account and user; the first account is served next, with its first user. */
-  private final Map<String, Map<String, ArrayDeque<T>>> accounts = new LinkedHashMap<>();
+  private final SequencedMap<String, SequencedMap<String, ArrayDeque<T>>> accounts =
+      new LinkedHashMap<>();
 
   private int size;
 
@@ -26,6 +28,29 @@ public final class FairQueue<T> {
         .computeIfAbsent(client.user(), _ -> new ArrayDeque<>())
         .add(item);
     size++;
+  }
+
+  /** Undoes the removal of an item, so that it is the next again. */
+  public void putBack(ClientId client, T item) {
+    var users = accounts.getOrDefault(client.account(), new LinkedHashMap<>());
+    var items = users.getOrDefault(client.user(), new ArrayDeque<>());
+    items.addFirst(item);
+    users.putFirst(client.user(), items);
+    accounts.putFirst(client.account(), users);
+    size++;
+  }
+
+  /** Lets all other clients go before this client. */
+  public void endTurn(ClientId client) {
+    if (contains(client)) {
+      var users = accounts.get(client.account());
+      users.putLast(client.user(), users.get(client.user()));
+      accounts.putLast(client.account(), users);
+    }
+  }
+
+  private Map<String, ArrayDeque<T>> usersOf(ClientId client) {
+    return accounts.containsKey(client.account()) ? accounts.get(client.account()) : Map.of();
   }
 
   /** Returns the item whose turn it is. The queue must not be empty. */
@@ -58,7 +83,7 @@ public final class FairQueue<T> {
 
   /** Removes an item that is no longer needed. */
   public void remove(ClientId client, T item) {
-    var users = accounts.getOrDefault(client.account(), Map.of());
+    var users = usersOf(client);
     var items = users.get(client.user());
     if (items == null || !items.remove(item)) {
       return;
@@ -74,13 +99,12 @@ public final class FairQueue<T> {
 
   /** Returns the oldest item of a client. */
   public Optional<T> oldest(ClientId client) {
-    return Optional.ofNullable(accounts.getOrDefault(client.account(), Map.of()).get(client.user()))
-        .map(ArrayDeque::getFirst);
+    return Optional.ofNullable(usersOf(client).get(client.user())).map(ArrayDeque::getFirst);
   }
 
   /** Returns true if this client has an item in the queue. */
   public boolean contains(ClientId client) {
-    return accounts.getOrDefault(client.account(), Map.of()).containsKey(client.user());
+    return usersOf(client).containsKey(client.user());
   }
 
   public boolean isEmpty() {

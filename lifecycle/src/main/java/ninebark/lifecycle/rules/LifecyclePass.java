@@ -210,7 +210,7 @@ final class LifecyclePass {
   /** Rules count the age of a noncurrent version from the date of its successor. */
   private static Instant timeFor(LifecycleCandidate version, StoreTime time) {
     return time.earliestFor(
-        version.status() instanceof LifecycleCandidate.Status.Noncurrent(var since, var _)
+        version.status() instanceof LifecycleCandidate.Status.Noncurrent(var since, _, _)
             ? since
             : version.created());
   }
@@ -296,8 +296,9 @@ final class LifecyclePass {
           switch (version.status()) {
             case Status.Current(boolean _) ->
                 new LifecycleTarget.ExpiredDeleteMarker(version.version());
-            case Status.Noncurrent(var since, int _) ->
-                new LifecycleTarget.Noncurrent(version.version(), since, tags(version), keepNewest);
+            case Status.Noncurrent(var since, _, var ends) ->
+                new LifecycleTarget.Noncurrent(
+                    version.version(), since, tags(version), keepNewest, ends);
           };
     };
   }
@@ -308,8 +309,8 @@ final class LifecyclePass {
       case Status.Current(boolean _) ->
           new LifecycleTarget.Current(
               version.version(), version.created(), stored.etag(), stored.tags());
-      case Status.Noncurrent(var since, int _) ->
-          new LifecycleTarget.Noncurrent(version.version(), since, stored.tags(), keepNewest);
+      case Status.Noncurrent(var since, _, var ends) ->
+          new LifecycleTarget.Noncurrent(version.version(), since, stored.tags(), keepNewest, ends);
     };
   }
 

@@ -141,6 +141,18 @@ public final class RowKeys {
     return Arrays.copyOf(key, key.length + 1);
   }
 
+  /** Returns the highest key that a row before this key can have. The key must not be empty. */
+  public static byte[] justBefore(byte[] key) {
+    int last = key.length - 1;
+    if (key[last] == 0) {
+      return Arrays.copyOf(key, last);
+    }
+    var before = after(new byte[0]);
+    System.arraycopy(key, 0, before, 0, key.length);
+    before[last]--;
+    return before;
+  }
+
   // SYSTEM
 
   public static byte[] replies(UUID submitter, long sequence) {
@@ -443,6 +455,11 @@ public final class RowKeys {
     return ByteBuffer.allocate(13).putLong(content).put((byte) 3).putInt(number).array();
   }
 
+  /** Returns the key of a large part's copy without its extents, which an open upload has. */
+  public static byte[] partSummary(long content, int number) {
+    return ByteBuffer.allocate(13).putLong(content).put((byte) 4).putInt(number).array();
+  }
+
   /** Returns the prefix of all rows under this content id. */
   public static byte[] partsAll(long content) {
     return number(content);
@@ -473,6 +490,7 @@ public final class RowKeys {
   public enum PartsRowKind {
     HEAD,
     PART,
+    /** An offset or a summary of a part. These rows come last, and have no extents. */
     OFFSET
   }
 

@@ -21,6 +21,11 @@ public interface Rows {
    */
   Cursor scan(Family family, byte[] from, byte[] until);
 
+  /** Returns the budget against which the work on these rows is counted. */
+  default WorkBudget budget() {
+    return WorkBudget.UNLIMITED;
+  }
+
   /** Returns all rows whose keys begin with {@code prefix}. */
   default List<Row> all(Family family, byte[] prefix) {
     return first(Integer.MAX_VALUE, family, prefix, RowKeys.after(prefix));

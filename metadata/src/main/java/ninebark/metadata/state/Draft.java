@@ -12,6 +12,7 @@ import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.Row;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
+import ninebark.metadata.rows.WorkBudget;
 
 /**
  * A state with uncommitted changes on top. The commands of one log entry see each other's changes
@@ -48,7 +49,7 @@ public final class Draft implements Rows {
   }
 
   /** Returns another state with these changes on top. */
-  public Rows over(Rows other) {
+  public Draft over(Rows other) {
     return new Draft(other, changes);
   }
 
@@ -88,11 +89,22 @@ public final class Draft implements Rows {
   }
 
   public void put(Family family, byte[] key, byte[] value) {
-    of(family).put(key, Optional.of(value));
+    change(family, key, Optional.of(value));
   }
 
   public void delete(Family family, byte[] key) {
-    of(family).put(key, Optional.empty());
+    change(family, key, Optional.empty());
+  }
+
+  private void change(Family family, byte[] key, Optional<byte[]> value) {
+    if (of(family).put(key, value) == null) {
+      budget().countRow(value.isPresent() ? value.get().length : 0);
+    }
+  }
+
+  @Override
+  public WorkBudget budget() {
+    return base.budget();
   }
 
   private NavigableMap<byte[], Optional<byte[]>> of(Family family) {
@@ -113,25 +125,25 @@ public final class Draft implements Rows {
 
   @Override
   public Optional<Row> last(Family family, byte[] atMost, byte[] atLeast) {
-    var inBase = base.last(family, atMost, atLeast);
-    var from = inBase.map(Row::key).orElse(atLeast);
-    var changed = changes.getOrDefault(family, UNCHANGED).subMap(from, true, atMost, true);
-    for (var change : changed.descendingMap().entrySet()) {
-      if (change.getValue().isPresent()) {
-        return Optional.of(new Row(change.getKey(), change.getValue().get()));
+    var upper = atMost;
+    while (true) {
+      var inBase = base.last(family, upper, atLeast);
+      var from = inBase.map(Row::key).orElse(atLeast);
+      var changed = changes.getOrDefault(family, UNCHANGED).subMap(from, true, upper, true);
+      for (var change : changed.descendingMap().entrySet()) {
+        if (change.getValue().isPresent()) {
+          return Optional.of(new Row(change.getKey(), change.getValue().get()));
+        }
       }
-    }
-    if (inBase.isEmpty() || !changed.containsKey(from)) {
-      return inBase;
-    }
-    // That row is deleted. This case is rare, so the merged rows are scanned.
-    Optional<Row> last = Optional.empty();
-    try (var walk = scan(family, atLeast, RowKeys.justAfter(atMost))) {
-      for (; walk.isValid(); walk.next()) {
-        last = Optional.of(walk.row());
+      if (!changed.containsKey(from)) {
+        return inBase;
       }
+      if (Arrays.equals(from, atLeast)) {
+        return Optional.empty();
+      }
+      // This draft has deleted the row, so the search goes on before it.
+      upper = RowKeys.justBefore(from);
     }
-    return last;
   }
 
   @Override

@@ -22,6 +22,7 @@ import ninebark.metadata.rows.RecordRow;
 import ninebark.metadata.rows.Row;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
+import ninebark.metadata.rows.WorkBudget;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.StripeId;
 
@@ -35,8 +36,11 @@ import ninebark.storagenode.StripeId;
  * its referenced bytes.
  */
 final class GarbageQueue {
-  /** Maximum extents in one page of garbage, regardless of the requested number of rows. */
-  private static final int MAX_EXTENTS = 100_000;
+  /**
+   * A page of garbage ends after this many extents. Removing an extent changes up to five rows, so
+   * the command that removes a page takes about one step.
+   */
+  private static final int MAX_EXTENTS = WorkBudget.STEP_ROWS / 5;
 
   /**
    * Bit of a stripe's count: another partition may reference the stripe too. Reference counting
@@ -387,8 +391,10 @@ final class GarbageQueue {
           case GarbageRow.OtherParts(long content) -> {
             var parts = RowKeys.parts(content);
             try (var walk = rows.scan(Family.PARTS, parts, RowKeys.after(parts))) {
-              for (; walk.isValid() && found.size() < limit; walk.next()) {
-                int number = RowKeys.partNumberOf(walk.row().key());
+              for (; walk.isValid() && found.size() < limit && extents < MAX_EXTENTS; walk.next()) {
+                var part = walk.row();
+                extents += extentsOf(PartRow.decode(part.key(), part.value()).content()).size();
+                int number = RowKeys.partNumberOf(part.key());
                 found.add(
                     new Garbage(
                         new GarbageId(id.sinceMillis(), id.serial() + number),

@@ -67,7 +67,8 @@ public final class IdentityRows {
         var name = RowKeys.changedIdentityOf(walk.row().key());
         var key = RowKeys.identity(name);
         var identity = IdentityRow.decode(key, rows.get(Family.BUCKETS, key).orElseThrow());
-        if (changes.size() >= limit && identity.epoch() != changes.getLast().epoch()) {
+        boolean isFull = changes.size() >= limit || (!changes.isEmpty() && rows.budget().isSpent());
+        if (isFull && identity.epoch() != changes.getLast().epoch()) {
           return new Query.IdentityChanges(changes, true);
         }
         changes.add(new Query.IdentityChange(name, identity.epoch(), identity.document()));

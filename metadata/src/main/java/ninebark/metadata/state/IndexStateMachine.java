@@ -18,6 +18,7 @@ import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.RepliesRow;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
+import ninebark.metadata.rows.WorkBudget;
 
 /**
  * The replicated state machine: a pure function from a log entry and the rows before it to replies
@@ -27,6 +28,10 @@ import ninebark.metadata.rows.Rows;
  * replies, changes nothing and returns the first replies. They are kept until the submitter
  * acknowledges them, or has been inactive for {@link #SUBMITTER_TIMEOUT_MILLIS} of the cluster's
  * time.
+ *
+ * <p>An entry ends when it has spent its {@link WorkBudget}. Its first command always runs, and
+ * those behind the end get {@link Reply.Deferred}, so that the commands of other clients come
+ * first.
  *
  * <p>Invariant: no command stops the state machine. One that throws has no effect and gets {@link
  * Reply.Failed}; the others of its entry are applied.
@@ -97,42 +102,62 @@ public final class IndexStateMachine {
 
   /** Applies all commands in one batch, which writes the rows that they share only once. */
   private Outcome applyTogether(Rows before) {
-    var batch = new Batch(new Draft(before), envelope.stamp());
-    var replies = apply(entry.commands(), batch);
+    var batch = new Batch(new Draft(withBudget(before)), envelope.stamp());
+    var replies = new ArrayList<Reply>(entry.commands().size());
+    for (var command : entry.commands()) {
+      replies.add(hasEnded(batch.rows(), replies) ? new Reply.Deferred() : apply(command, batch));
+    }
     cleanUp(batch);
-    return new Outcome.Evaluated(replies, finish(batch, replies), List.of());
+    return new Outcome.Evaluated(replies, finish(batch, replies).over(before), List.of());
+  }
+
+  private static Rows withBudget(Rows rows) {
+    return RootState.featureLevelOf(rows) >= WorkBudget.LEVEL ? WorkBudget.limit(rows) : rows;
+  }
+
+  private static boolean hasEnded(Rows rows, List<Reply> replies) {
+    return !replies.isEmpty() && rows.budget().isSpent();
   }
 
   /** Applies each command in a batch of its own, and discards the batches that fail. */
   private Outcome applySeparately(Rows before) {
     var draft = new Draft(before);
+    var budgeted = withBudget(draft);
     var failures = new ArrayList<Failure>();
     var replies = new ArrayList<Reply>();
     for (var command : entry.commands()) {
       Function<Batch, Reply> step =
           batch -> {
-            var reply = apply(List.of(command), batch);
+            var reply = apply(command, batch);
             // A reply that cannot be stored fails its command, not the entry.
-            var _ = RepliesRow.encode(repliesKey, reply);
-            return reply.getFirst();
+            var _ = RepliesRow.encode(repliesKey, List.of(reply));
+            return reply;
           };
-      replies.add(attempt(nameOf(command), step, replies.size(), draft, failures));
+      replies.add(
+          hasEnded(budgeted, replies)
+              ? new Reply.Deferred()
+              : attempt(nameOf(command), step, replies.size(), budgeted, draft, failures));
     }
     Function<Batch, Reply> cleanUp =
         batch -> {
           cleanUp(batch);
           return new Reply.Done();
         };
-    var _ = attempt("clean-up", cleanUp, replies.size(), draft, failures);
+    var _ = attempt("clean-up", cleanUp, replies.size(), withBudget(draft), draft, failures);
     draft.add(finish(new Batch(new Draft(draft), envelope.stamp()), replies));
     return new Outcome.Evaluated(replies, draft, failures);
   }
 
   /** Adds either all changes of a step to the draft, or only the record of its failure. */
   private Reply attempt(
-      String name, Function<Batch, Reply> step, int position, Draft draft, List<Failure> failures) {
+      String name,
+      Function<Batch, Reply> step,
+      int position,
+      Rows budgeted,
+      Draft draft,
+      List<Failure> failures) {
     try {
-      var batch = new Batch(new Draft(draft), envelope.stamp());
+      var batch = new Batch(new Draft(budgeted), envelope.stamp());
       var reply = step.apply(batch);
       batch.saveState();
       draft.add(batch.rows());
@@ -183,17 +208,10 @@ public final class IndexStateMachine {
     };
   }
 
-  private static List<Reply> apply(List<? extends Command<?>> commands, Batch batch) {
-    var root = new RootState(batch);
-    var keyspace = new KeyspaceState(batch);
-    var replies = new ArrayList<Reply>(commands.size());
-    for (var command : commands) {
-      replies.add(
-          batch.bounds().hasEnded() && !(command instanceof Command.EndPartition)
-              ? new Reply.Moved(batch.bounds().referral())
-              : apply(command, root, keyspace));
-    }
-    return replies;
+  private static Reply apply(Command<?> command, Batch batch) {
+    return batch.bounds().hasEnded() && !(command instanceof Command.EndPartition)
+        ? new Reply.Moved(batch.bounds().referral())
+        : apply(command, new RootState(batch), new KeyspaceState(batch));
   }
 
   private static Reply apply(Command<?> command, RootState root, KeyspaceState keyspace) {

@@ -3,6 +3,7 @@ package ninebark.metadata.state;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ObjectKey;
@@ -15,6 +16,7 @@ import ninebark.metadata.rows.ObjectRow;
 import ninebark.metadata.rows.Row;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
+import ninebark.metadata.rows.WorkBudget;
 
 /**
  * Finds the versions of one key. OBJECTS holds the newest version if it is an object. VERSIONS
@@ -23,6 +25,9 @@ import ninebark.metadata.rows.Rows;
  * however many there are.
  */
 final class KeyVersions {
+  /** The number of consecutive delete markers from which {@link #countNewerObjects} jumps. */
+  static final int LONG_MARKER_RUN = 16;
+
   private final Rows rows;
   private final byte[] key;
 
@@ -59,10 +64,10 @@ final class KeyVersions {
   }
 
   /**
-   * Returns the versions that are newer than one with this time and id, the newest first. Versions
-   * of the same time are ordered by their ids.
+   * Returns the numbers of the versions that are newer than one with this time and id, the newest
+   * first. Versions of the same time are ordered by their ids.
    */
-  List<StoredVersion> newerThan(long modifiedMillis, VersionId id) {
+  List<Long> newerThan(long modifiedMillis, VersionId id) {
     return newestWhile(
         version ->
             version.modifiedMillis() > modifiedMillis
@@ -70,15 +75,18 @@ final class KeyVersions {
                     && version.id().text().compareTo(id.text()) > 0));
   }
 
-  /** Returns the newest versions, the newest first, up to the first that fails a condition. */
-  List<StoredVersion> newestWhile(Predicate<StoredVersion> isNewer) {
-    var newer = new ArrayList<StoredVersion>();
+  /**
+   * Returns the numbers of the newest versions, the newest first, up to the first version that
+   * fails a condition.
+   */
+  List<Long> newestWhile(Predicate<StoredVersion> isNewer) {
+    var newer = new ArrayList<Long>();
     var current = current();
     if (current.isPresent()) {
       if (!isNewer.test(current.get())) {
         return newer;
       }
-      newer.add(current.get());
+      newer.add(current.get().number());
     }
     try (var walk = rows.scan(Family.VERSIONS, key, RowKeys.after(key))) {
       for (; walk.isValid(); walk.next()) {
@@ -86,10 +94,15 @@ final class KeyVersions {
         if (!isNewer.test(version)) {
           break;
         }
-        newer.add(version);
+        newer.add(version.number());
       }
     }
     return newer;
+  }
+
+  /** Returns the version with this number, which must exist. */
+  StoredVersion withNumber(long number) {
+    return findInVersions(number).or(this::current).orElseThrow();
   }
 
   /** Returns the next newer version of the key; empty for the newest. */
@@ -101,15 +114,30 @@ final class KeyVersions {
     return newer.isPresent() ? newer.map(KeyVersions::decode) : current().map(stored -> stored);
   }
 
-  /** Counts the noncurrent objects that are newer than a version, up to a limit. */
-  int countNewerObjects(StoredVersion version, int limit) {
+  /**
+   * Counts the noncurrent objects that are newer than a version, up to a limit. A key may have
+   * millions of delete markers between them, so the count jumps over each long run. If the key has
+   * changed since the ends of the runs were found, the result may be too low, but never too high.
+   *
+   * @param markerRunEnds as in {@link ninebark.metadata.LifecycleCandidate.Status.Noncurrent}
+   */
+  int countNewerObjects(StoredVersion version, int limit, List<Long> markerRunEnds) {
+    if (limit <= 0) {
+      return 0;
+    }
     int count = 0;
-    if (limit > 0) {
-      try (var walk = rows.scan(Family.VERSIONS, key, RowKeys.version(key, version.number()))) {
-        for (; walk.isValid() && count < limit; walk.next()) {
-          if (walk.value()[0] != MarkerRow.KIND) {
-            count++;
-          }
+    int markerCount = 0;
+    long rowsLeft = rows.budget().isCounted() ? WorkBudget.STEP_ROWS : Long.MAX_VALUE;
+    var ends = new TreeSet<>(markerRunEnds);
+    try (var walk = rows.scan(Family.VERSIONS, key, RowKeys.version(key, version.number()))) {
+      for (; walk.isValid() && count < limit && rowsLeft > 0; rowsLeft--) {
+        markerCount = MarkerRow.is(walk.value()) ? markerCount + 1 : 0;
+        count += markerCount == 0 ? 1 : 0;
+        var end = ends.lower(RowKeys.versionNumberOf(walk.key(), walk.keyLength()));
+        if (markerCount >= LONG_MARKER_RUN && end != null) {
+          walk.seek(RowKeys.version(key, end));
+        } else {
+          walk.next();
         }
       }
     }

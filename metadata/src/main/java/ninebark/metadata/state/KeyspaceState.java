@@ -1,8 +1,6 @@
 package ninebark.metadata.state;
 
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import ninebark.metadata.AccessHistory;
@@ -20,7 +18,6 @@ import ninebark.metadata.Header;
 import ninebark.metadata.ImportedVersion;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectLock;
-import ninebark.metadata.PartInfo;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Quota;
 import ninebark.metadata.Reply;
@@ -797,28 +794,12 @@ final class KeyspaceState {
       return new Reply.PutPart.BelowGcWatermark();
     }
     long content = UploadRow.decode(uploadKey, upload.get()).content();
-    var key = RowKeys.part(content, put.number());
-    var old = rows.get(Family.PARTS, key).map(value -> PartRow.decode(key, value));
-    var head = PartsHead.read(rows, content).orElseThrow();
-    if (old.isPresent()) {
-      GarbageQueue.discard(batch, old.get().content());
-      head = head.plus(-1, -old.get().length());
-      batch.countUploads(bucket.id(), 0, -old.get().length());
-    }
-    if (put.content() instanceof Content.Striped(var extents)) {
-      GarbageQueue.reference(batch, extents);
-    }
-    head.plus(1, put.length()).write(rows, content);
-    batch.countUploads(bucket.id(), 0, put.length());
-    rows.put(
-        Family.PARTS,
-        key,
-        new PartRow(put.etag(), put.length(), batch.clock(), put.checksums(), put.content())
-            .encode(key));
+    var part = new PartRow(put.etag(), put.length(), batch.clock(), put.checksums(), put.content());
+    new UploadParts(batch, bucket.id(), content).put(put.number(), part);
     return new Reply.PutPart.Stored(batch.now());
   }
 
-  private Reply.CompleteUpload completeUpload(
+  private Reply completeUpload(
       Bucket bucket, Command.CompleteUpload complete, Optional<ObjectInfo> renamed) {
     var uploadKey = RowKeys.upload(complete.bucket(), complete.key(), complete.upload());
     var open = rows.get(Family.UPLOADS, uploadKey);
@@ -849,11 +830,12 @@ final class KeyspaceState {
     if (complete.imported().isPresent() && !stack.accepts(complete.imported().get())) {
       return new Reply.OutOfOrder();
     }
-    return switch (selectParts(upload.content(), complete.parts())) {
-      case PartSelection.Refused(var reply) -> reply;
-      case PartSelection.Selected(var parts, long length) -> {
+    var uploaded = new UploadParts(batch, bucket.id(), upload.content());
+    return switch (uploaded.select(complete.parts())) {
+      case UploadParts.Selection.Stopped(var reply) -> reply;
+      case UploadParts.Selection.Selected(var parts, long length) -> {
         countClosed(batch, bucket.id(), upload);
-        keepSelected(upload.content(), parts, length);
+        uploaded.complete(parts);
         var row =
             row(
                 complete.etag(),
@@ -882,41 +864,6 @@ final class KeyspaceState {
     return object.map(found -> Instant.ofEpochMilli(found.modifiedMillis()));
   }
 
-  private sealed interface PartSelection {
-    record Selected(List<PartInfo> parts, long length) implements PartSelection {}
-
-    record Refused(Reply.CompleteUpload reply) implements PartSelection {}
-  }
-
-  private PartSelection selectParts(long content, List<Command.CompletedPart> selected) {
-    if (selected.isEmpty()) {
-      return new PartSelection.Refused(new Reply.CompleteUpload.InvalidPart(1));
-    }
-    var parts = new ArrayList<PartInfo>(selected.size());
-    long length = 0;
-    int before = 0;
-    for (var requested : selected) {
-      var key = RowKeys.part(content, requested.number());
-      var part =
-          rows.get(Family.PARTS, key)
-              .map(value -> PartRow.decodeInfo(key, value, requested.number()))
-              .filter(found -> found.etag().equals(requested.etag()));
-      if (part.isEmpty() || requested.number() <= before) {
-        return new PartSelection.Refused(new Reply.CompleteUpload.InvalidPart(requested.number()));
-      }
-      parts.add(part.get());
-      length += part.get().length();
-      before = requested.number();
-    }
-    for (var part : parts.subList(0, parts.size() - 1)) {
-      if (part.length() < MIN_PART_BYTES) {
-        return new PartSelection.Refused(
-            new Reply.CompleteUpload.PartTooSmall(part.number(), part.length(), part.etag()));
-      }
-    }
-    return new PartSelection.Selected(parts, length);
-  }
-
   /** Stores where a part of a completed object begins, indexed by its offset and by its number. */
   static void putPartOffset(Draft rows, long content, int number, long offset) {
     var byOffset = RowKeys.partOffset(content, offset);
@@ -935,34 +882,6 @@ final class KeyspaceState {
       content++;
     }
     return content;
-  }
-
-  /** Keeps the selected parts in place and stores their offsets; all others become garbage. */
-  private void keepSelected(long content, List<PartInfo> parts, long length) {
-    var selected = new HashSet<Integer>();
-    long offset = 0;
-    for (var part : parts) {
-      selected.add(part.number());
-      putPartOffset(rows, content, part.number(), offset);
-      offset += part.length();
-    }
-    var head = PartsHead.read(rows, content).orElseThrow();
-    if (head.parts() > parts.size()) {
-      var unused = new ArrayList<Row>();
-      var all = RowKeys.parts(content);
-      try (var walk = rows.scan(Family.PARTS, all, RowKeys.after(all))) {
-        for (; walk.isValid(); walk.next()) {
-          if (!selected.contains(RowKeys.partNumberOf(walk.key()))) {
-            unused.add(walk.row());
-          }
-        }
-      }
-      for (var row : unused) {
-        GarbageQueue.discard(batch, PartRow.decode(row.key(), row.value()).content());
-        rows.delete(Family.PARTS, row.key());
-      }
-    }
-    new PartsHead(parts.size(), length, 0).write(rows, content);
   }
 
   private Optional<Reply.CompleteUpload.Completed> savedReply(Command.CompleteUpload complete) {

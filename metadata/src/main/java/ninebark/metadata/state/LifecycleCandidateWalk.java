@@ -4,7 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.LifecycleCandidate.Kind;
@@ -17,6 +19,7 @@ import ninebark.metadata.rows.Cursor;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
+import ninebark.metadata.rows.WorkBudget;
 
 /**
  * Reads a page of versions for lifecycle rules. It merges two cursors as {@link VersionWalk} does,
@@ -27,6 +30,9 @@ final class LifecycleCandidateWalk {
   private final Rows rows;
   private final BucketId bucket;
   private final byte[] prefix;
+
+  /** False while gateways of release 0.3.0 may read the page, which do not know those fields. */
+  private final boolean notesMarkerRuns;
 
   /** The key under each cursor. */
   private final byte[] currentKey = new byte[ObjectKey.MAX_BYTES];
@@ -43,6 +49,7 @@ final class LifecycleCandidateWalk {
   LifecycleCandidateWalk(Rows rows, BucketId bucket, String prefix) {
     this.rows = rows;
     this.bucket = bucket;
+    notesMarkerRuns = RootState.featureLevelOf(rows) >= WorkBudget.LEVEL;
     this.prefix = prefix.getBytes(StandardCharsets.UTF_8);
   }
 
@@ -119,26 +126,39 @@ final class LifecycleCandidateWalk {
   }
 
   private LifecycleCandidate candidate(StoredVersion version, Cursor versionsCursor) {
+    var created = Instant.ofEpochMilli(version.modifiedMillis());
+    var position = positionAfter(version, created);
     Status status =
         previous
             .<Status>map(
-                newer -> new Status.Noncurrent(newer.created(), newer.noncurrentObjectCount()))
+                newer ->
+                    new Status.Noncurrent(
+                        newer.created(), newer.noncurrentObjectCount(), position.markerRunEnds()))
             .orElseGet(() -> new Status.Current(!isSameKey(versionsCursor)));
     var kind = kind(version);
-    boolean counts = status instanceof Status.Noncurrent && kind instanceof Kind.Stored;
-    var created = Instant.ofEpochMilli(version.modifiedMillis());
-    previous =
-        Optional.of(
-            new KeyPosition(
-                version.number(),
-                created,
-                previous.map(KeyPosition::noncurrentObjectCount).orElse(0) + (counts ? 1 : 0)));
+    previous = Optional.of(position);
     return new LifecycleCandidate(
         new ObjectKey(new String(key, StandardCharsets.UTF_8)),
         version.id(),
         created,
         status,
         kind);
+  }
+
+  private KeyPosition positionAfter(StoredVersion version, Instant created) {
+    var newer = previous.orElseGet(() -> new KeyPosition(0, created, 0, 0, List.of()));
+    int objectCount = newer.noncurrentObjectCount();
+    var ends = newer.markerRunEnds();
+    if (version instanceof StoredVersion.DeleteMarker) {
+      int markerCount = notesMarkerRuns ? newer.markerCount() + 1 : 0;
+      return new KeyPosition(version.number(), created, objectCount, markerCount, ends);
+    }
+    if (newer.markerCount() >= KeyVersions.LONG_MARKER_RUN
+        && objectCount < Status.Noncurrent.MAX_KEPT) {
+      ends = Stream.concat(ends.stream(), Stream.of(version.number())).toList();
+    }
+    return new KeyPosition(
+        version.number(), created, objectCount + (previous.isPresent() ? 1 : 0), 0, ends);
   }
 
   static Kind kind(StoredVersion version) {

@@ -16,6 +16,7 @@ import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.Row;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
+import ninebark.metadata.rows.WorkBudget;
 
 /**
  * Evaluates queries on one of several partitions. Its rows may still contain keys that belong to
@@ -194,5 +195,10 @@ public final class OwnRows implements Rows {
     var last = Arrays.compareUnsigned(until, end) < 0 ? until : end;
     var first = Arrays.compareUnsigned(from, start) > 0 ? from : start;
     return rows.scan(family, Arrays.compareUnsigned(first, last) < 0 ? first : last, last);
+  }
+
+  @Override
+  public WorkBudget budget() {
+    return rows.budget();
   }
 }

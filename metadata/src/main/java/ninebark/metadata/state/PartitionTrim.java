@@ -127,13 +127,23 @@ final class PartitionTrim {
     if (Arrays.equals(start, until)) {
       return;
     }
-    var found = rows.first(left, family, start, until);
-    for (var row : found) {
-      release.accept(row);
-      rows.delete(family, row.key());
-      left--;
+    var position = until;
+    // The scanned family must not change while its cursor is open.
+    var released = new ArrayList<byte[]>();
+    try (var walk = rows.scan(family, start, until)) {
+      for (; walk.isValid(); walk.next()) {
+        var row = walk.row();
+        release.accept(row);
+        released.add(row.key());
+        // One row may have thousands of extents or annotations.
+        left = rows.budget().isSpent() ? 0 : left - 1;
+        if (left == 0) {
+          position = row.key();
+          break;
+        }
+      }
     }
-    var position = left > 0 ? until : found.getLast().key();
+    released.forEach(key -> rows.delete(family, key));
     rows.put(Family.SYSTEM, at, RecordRow.TRIM_POSITION.encode(at, position));
   }
 

@@ -31,9 +31,10 @@ import ninebark.metadata.rows.RepliesRow;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
 import ninebark.metadata.rows.UploadRow;
+import ninebark.metadata.rows.WorkBudget;
 import ninebark.storagenode.StripeId;
 
-/** Evaluates queries against one consistent state. */
+/** Evaluates queries against one consistent state, each within a {@link WorkBudget}. */
 public record QueryEvaluator(Rows rows) {
   /**
    * Returns true if a query needs only one read or one scan. Such a query needs no snapshot,
@@ -78,7 +79,7 @@ public record QueryEvaluator(Rows rows) {
   /** The result has the type that the query declares. */
   @SuppressWarnings("unchecked")
   public <R> R evaluate(Query<R> query) {
-    return (R) evaluateUntyped(query);
+    return (R) new QueryEvaluator(WorkBudget.limit(rows)).evaluateUntyped(query);
   }
 
   private Object evaluateUntyped(Query<?> query) {

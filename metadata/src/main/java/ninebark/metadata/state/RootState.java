@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
@@ -127,7 +128,8 @@ final class RootState {
   }
 
   private Reply changeReports(Command.ChangeReports change) {
-    for (var expected : change.expected().entrySet()) {
+    // The order of a hash map differs between replicas, and so would the work that is counted.
+    for (var expected : new TreeMap<>(change.expected()).entrySet()) {
       var found = new QueryEvaluator(rows).evaluate(new Query.ListReports(expected.getKey()));
       if (!Report.digest(found).equals(expected.getValue())) {
         return new Reply.ChangeReports(false);
@@ -157,6 +159,8 @@ final class RootState {
     if (!PartitionTrim.isDoneBehind(rows, batch.bounds())) {
       return new Reply.TakePartition(false);
     }
+    // The keys of the next partition are unavailable until this command has succeeded.
+    rows.budget().liftHardLimit();
     for (var deleted : PartitionMerge.take(batch, MergedPartition.decode(ended))) {
       copyBucket(new Command.CopyBucket(deleted, Optional.empty(), Optional.empty()));
     }

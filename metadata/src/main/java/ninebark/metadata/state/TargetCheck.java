@@ -36,7 +36,8 @@ final class TargetCheck {
                                 newer.modifiedMillis() == target.noncurrentSince().toEpochMilli())
                         .isPresent()
                     && hasTags(version, target.tags())
-                    && versions.countNewerObjects(version, target.keepNewest())
+                    && versions.countNewerObjects(
+                            version, target.keepNewest(), target.markerRunEnds())
                         >= target.keepNewest());
   }
 

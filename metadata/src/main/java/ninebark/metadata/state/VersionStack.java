@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.ImportedVersion;
@@ -164,7 +165,7 @@ final class VersionStack {
     announce(version);
   }
 
-  private List<StoredVersion> newerThan(ImportedVersion imported) {
+  private List<Long> newerThan(ImportedVersion imported) {
     if (imported.place().isPresent()) {
       var below = imported.place().get().above();
       return versions.newestWhile(version -> !below.equals(Optional.of(version.id())));
@@ -184,10 +185,10 @@ final class VersionStack {
   /**
    * Returns a free number for a version that comes just behind these.
    *
-   * @param newer all newer versions, the newest first
+   * @param newer the numbers of all newer versions, the newest first
    */
-  private long numberBehind(List<StoredVersion> newer) {
-    long next = newer.getLast().number();
+  private long numberBehind(List<Long> newer) {
+    long next = newer.getLast();
     long previous = versions.newestInVersions(next).map(StoredVersion::number).orElse(0L);
     if (next - previous > 1) {
       // Replicated versions mostly arrive in the order of their times, so the room for later ones
@@ -195,7 +196,7 @@ final class VersionStack {
       return previous + 1;
     }
     long free = batch.nextContent();
-    newer.reversed().forEach(version -> renumber(version, batch.nextContent()));
+    newer.reversed().forEach(number -> renumber(versions.withNumber(number), batch.nextContent()));
     return free;
   }
 
@@ -350,12 +351,10 @@ final class VersionStack {
 
   /** Removes a version without an entry in the change feed. */
   void drop(StoredVersion version) {
-    boolean wasNewest =
+    boolean uncoversOlder =
         switch (version) {
           case StoredVersion.ObjectVersion(var row, boolean current) -> current;
-          case StoredVersion.DeleteMarker marker ->
-              versions.current().isEmpty()
-                  && versions.newestInVersions().orElseThrow().number() == marker.number();
+          case StoredVersion.DeleteMarker marker -> hidesNewestObject(marker);
         };
     if (version instanceof StoredVersion.ObjectVersion stored && stored.current()) {
       discard(stored);
@@ -363,9 +362,21 @@ final class VersionStack {
     } else {
       removeFromVersions(version);
     }
-    if (wasNewest && bucket.versioning() != Versioning.OFF) {
+    if (uncoversOlder && bucket.versioning() != Versioning.OFF) {
       promoteNewestOlderThan(version.number());
     }
+  }
+
+  /**
+   * Returns true if a marker is the newest version and has an object below it. Clients delete the
+   * versions of a key from the newest on, so looking down first avoids the rows that the same entry
+   * has deleted. Expiry works upwards, but it never uncovers an object.
+   */
+  private boolean hidesNewestObject(StoredVersion.DeleteMarker marker) {
+    return batch.command().filter(Command.Expire.class::isInstance).isEmpty()
+        && versions.current().isEmpty()
+        && versions.newestInVersions(marker.number()).flatMap(KeyspaceState::object).isPresent()
+        && versions.nextNewer(marker).isEmpty();
   }
 
   /** Adds a removed object again as the newest version, without an entry in the change feed. */

@@ -27,6 +27,7 @@ import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlShape;
 import ninebark.gateway.http.xml.XmlValues;
 import ninebark.gateway.http.xml.XmlWriter;
+import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.Tag;
 import ninebark.metadata.lifecycle.LifecycleEvaluator;
 import ninebark.metadata.lifecycle.LifecycleRule;
@@ -58,7 +59,7 @@ public record LifecycleDocument(SmallObjects smallObjects, String xml) {
   private static final int MAX_RULES = 1_000;
   private static final int MAX_ID_CHARS = 255;
   private static final int MAX_PREFIX_CHARS = 1_024;
-  private static final int MAX_NEWER_VERSIONS = 100;
+  private static final int MAX_NEWER_VERSIONS = LifecycleCandidate.Status.Noncurrent.MAX_KEPT;
   private static final int MAX_TRANSITIONS = 16;
 
   static final XmlShape TAG = elements(required("Key", someText()), required("Value", anyText()));

@@ -40,7 +40,8 @@ import ninebark.storagenode.trace.Trace;
 
 /**
  * Batches commands into as few log entries as possible: while one entry is being committed, the
- * next one fills.
+ * next one fills. If an entry ends early because its budget of work is spent, its remaining
+ * commands return to the queue, where other clients get their turn.
  *
  * <p>Threads: safe; callers block. If no entry is in flight, the calling thread sends the next one,
  * so a single command is not delayed. Commands that arrive meanwhile are sent by the batcher's own
@@ -49,6 +50,9 @@ import ninebark.storagenode.trace.Trace;
  */
 public final class CommandBatcher implements AutoCloseable {
   private static final long RETRY_MILLIS = 10;
+
+  /** Leaves room for the commands of other clients beside those that take a whole entry. */
+  private static final int MIN_ENTRY_COMMANDS = 64;
 
   /** A call shares no entry with one that gives up so much earlier, because both fail together. */
   private static final long MAX_SPREAD_NANOS = Duration.ofSeconds(3).toNanos();
@@ -73,6 +77,9 @@ public final class CommandBatcher implements AutoCloseable {
   private long lastSequence;
   private int inFlightCount;
   private boolean closed;
+
+  /** Falls after an entry has ended early, so that the log gets few commands several times. */
+  private int maxEntryCommands = IndexLimits.MAX_ENTRY_COMMANDS;
 
   /**
    * @param clock the time that entries carry
@@ -105,6 +112,7 @@ public final class CommandBatcher implements AutoCloseable {
    */
   private static final class Call {
     private final Thread caller = Thread.currentThread();
+    private final ClientId client = ClientId.current();
     private final Reply[] replies;
     private final AtomicInteger remaining;
     private final long deadlineNanos;
@@ -215,7 +223,7 @@ public final class CommandBatcher implements AutoCloseable {
     }
     long start = nanoTime.getAsLong();
     var call = new Call(commands.size(), start + config.submitTimeout().toNanos());
-    var client = ClientId.current();
+    var client = call.client;
     lock.lock();
     try {
       if (closed) {
@@ -316,7 +324,7 @@ public final class CommandBatcher implements AutoCloseable {
     long deadline = queue.peek().call.deadlineNanos;
     var commands = new ArrayList<QueuedCommand>();
     long size = EntryFormat.OVERHEAD_BYTES;
-    while (!queue.isEmpty() && commands.size() < IndexLimits.MAX_ENTRY_COMMANDS) {
+    while (!queue.isEmpty() && commands.size() < maxEntryCommands) {
       int more = EntryFormat.COMMAND_OVERHEAD_BYTES + queue.peek().command.length;
       boolean isMuchLater = queue.peek().call.deadlineNanos - deadline > MAX_SPREAD_NANOS;
       if (!commands.isEmpty() && (isMuchLater || size + more > config.maxEntryBytes())) {
@@ -358,7 +366,10 @@ public final class CommandBatcher implements AutoCloseable {
     }
     switch (outcome) {
       case EntryOutcome.Replies(var replies, long log, long apply) -> {
-        for (int at = 0; at < entry.commands.size(); at++) {
+        int finishedCount =
+            (int) replies.stream().takeWhile(reply -> !(reply instanceof Reply.Deferred)).count();
+        requeue(entry.commands, finishedCount);
+        for (int at = 0; at < finishedCount; at++) {
           var queued = entry.commands.get(at);
           queued.call.setTimes(entry.sentNanos, log, apply);
           queued.call.complete(queued.position, replies.get(at));
@@ -368,6 +379,29 @@ public final class CommandBatcher implements AutoCloseable {
           failAll(entry, "the index no longer has the replies to this change");
     }
     onFinished(entry);
+  }
+
+  /** Returns the deferred commands of an entry to the front of the queue. */
+  private void requeue(List<QueuedCommand> commands, int finishedCount) {
+    var deferred = commands.subList(finishedCount, commands.size());
+    lock.lock();
+    try {
+      int fitting = deferred.isEmpty() ? maxEntryCommands : finishedCount;
+      maxEntryCommands =
+          Math.clamp(2L * fitting, MIN_ENTRY_COMMANDS, IndexLimits.MAX_ENTRY_COMMANDS);
+      for (var queued : deferred.reversed()) {
+        if (!queued.call.ended) {
+          queue.putBack(queued.call.client, queued);
+          queuedBytes += queued.command.length;
+        }
+      }
+      if (finishedCount == 0) {
+        // The first command works in steps, between which the others must get their turn.
+        queue.endTurn(commands.getFirst().call.client);
+      }
+    } finally {
+      lock.unlock();
+    }
   }
 
   private void onFinished(InFlightEntry entry) {

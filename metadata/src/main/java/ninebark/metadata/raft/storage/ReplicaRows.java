@@ -45,6 +45,7 @@ import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
+import ninebark.metadata.rows.WorkBudget;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.IdentityRows;
 import ninebark.metadata.state.IndexStateMachine;
@@ -248,6 +249,8 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
           return result;
         }
       }
+    } catch (WorkBudget.ExceededException e) {
+      throw new IOException(query.getClass().getSimpleName() + ": " + Failures.describe(e), e);
     } catch (DamagedRowException e) {
       foundDamage = true;
       throw new IOException(Failures.describe(e), e);

@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import ninebark.metadata.Command;
 import ninebark.metadata.IndexBusyException;
 import ninebark.metadata.Reply;
@@ -280,10 +281,48 @@ class CommandBatcherTest {
         .isEqualTo(new Command.RaiseGcWatermark(2));
   }
 
-  private static List<Reply> submit(CommandBatcher batcher, String user, byte[] command)
+  @Test
+  void another_client_gets_its_turn_between_the_steps_of_deferred_commands() throws Exception {
+    var first = new CompletableFuture<Void>();
+    var applied = new CopyOnWriteArrayList<Long>();
+    // Each entry ends after one command, and command 1 needs three steps.
+    Function<byte[], EntryOutcome> apply =
+        entry -> {
+          var commands = EntryFormat.decode(entry).commands();
+          long number = ((Command.RaiseGcWatermark) commands.getFirst()).createdMillis();
+          applied.add(number);
+          var replies =
+              new ArrayList<Reply>(Collections.nCopies(commands.size(), new Reply.Deferred()));
+          if (number != 1 || Collections.frequency(applied, 1L) == 3) {
+            replies.set(0, new Reply.Done());
+          }
+          return new EntryOutcome.Replies(replies, 0, 0);
+        };
+    var commands =
+        Stream.of(1, 2, 3, 9)
+            .map(Command.RaiseGcWatermark::new)
+            .map(CommandFormat::encode)
+            .toList();
+    try (var batcher = batcher(entry -> first.thenApply(_ -> apply.apply(entry)));
+        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var large =
+          threads.submit(
+              () -> submit(batcher, "large", commands.get(0), commands.get(1), commands.get(2)));
+      Waiting.await(() -> first.getNumberOfDependents() == 1);
+      var small = threads.submit(() -> submit(batcher, "small", commands.getLast()));
+      Waiting.await(() -> batcher.queued() == 1);
+      first.complete(null);
+
+      assertThat(large.get()).hasSize(3).containsOnly(new Reply.Done());
+      assertThat(small.get()).containsExactly(new Reply.Done());
+    }
+    assertThat(applied).containsExactly(1L, 9L, 1L, 1L, 2L, 3L);
+  }
+
+  private static List<Reply> submit(CommandBatcher batcher, String user, byte[]... commands)
       throws IOException {
     return ScopedValue.where(ClientId.CURRENT, new ClientId("account", user))
-        .call(() -> batcher.submit(List.of(command)));
+        .call(() -> batcher.submit(List.of(commands)));
   }
 
   private static RaftReplica startAlone(
