@@ -105,6 +105,11 @@ public record Backend(
         minioCompatibility);
   }
 
+  /** Returns the writer of bodies, which encrypts with this backend's cipher. */
+  public BodyWriter bodies() {
+    return new BodyWriter(this);
+  }
+
   /** Returns all accounts. */
   public Accounts accounts() {
     return accountSettings.accounts();

@@ -373,15 +373,15 @@ record CopyObject(Backend backend) implements Operation {
         new ContentReader.Source(
             ContentReader.open(
                 sourceEncryption.apply(backend), source.content(), 0, info.length()))) {
+      var bodies = copy.encryption().apply(backend).bodies();
       stored =
-          new BodyWriter(copy.encryption().apply(backend))
-              .storeCopy(
-                  bytes,
-                  info.length(),
-                  algorithm,
-                  new BodyWriter(backend).ownerOfObject(bucket, request.key()),
-                  copy.storageClass(),
-                  body -> RecoveryRecordFormat.encode(bucket, command.apply(body)));
+          bodies.storeCopy(
+              bytes,
+              info.length(),
+              algorithm,
+              bodies.ownerOfObject(bucket, request.key()),
+              copy.storageClass(),
+              body -> RecoveryRecordFormat.encode(bucket, command.apply(body)));
     }
     var committed = PutObject.commit(backend, request, command.apply(stored), stored);
     if (copy.copiesAnnotations() && info.annotationCount() > 0) {

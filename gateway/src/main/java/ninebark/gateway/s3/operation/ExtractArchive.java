@@ -65,8 +65,12 @@ record ExtractArchive(Backend backend) implements Operation {
   /** Memory for these files, a small archive, and for decompression. */
   private static final int MEMORY_BYTES = 8 << 20;
 
-  static boolean isRequested(S3Request request) {
-    return isTrue(request.headers(), ObjectMetadata.EXTRACT);
+  /** Returns the handler of all uploads, which extracts those that ask for it with a header. */
+  static Operation orPutObject(Backend backend) {
+    return request ->
+        isTrue(request.headers(), ObjectMetadata.EXTRACT)
+            ? new ExtractArchive(backend).handle(request)
+            : new PutObject(backend).handle(request);
   }
 
   private static boolean isTrue(Headers headers, String name) {
@@ -75,6 +79,7 @@ record ExtractArchive(Backend backend) implements Operation {
 
   @Override
   public S3Response handle(S3Request request) throws IOException {
+    backend.bodies().checkLoad(request.payload());
     checkHeaders(request.headers());
     // The reservation is for twice as many bytes.
     request.memory().reserveBody(MEMORY_BYTES / 2);
@@ -98,7 +103,7 @@ record ExtractArchive(Backend backend) implements Operation {
    * collection removes a large one if the gateway fails before the erasure.
    */
   private BodyWriter.Stored receive(S3Request request) throws IOException {
-    var bodies = new BodyWriter(backend);
+    var bodies = backend.bodies();
     var payload = request.payload();
     var digests = ClientDigests.of(request.headers(), payload);
     return payload.decodedLength().orElse(Long.MAX_VALUE) <= MAX_BUFFERED_BYTES
@@ -236,7 +241,9 @@ record ExtractArchive(Backend backend) implements Operation {
         file,
         () -> {
           authorize(file);
-          batch.uploads.add(new Checked(file, new PutObject(backend).store(file).command()));
+          var put = new PutObject(backend);
+          var upload = put.check(file);
+          batch.uploads.add(new Checked(file, upload.command(put.store(upload))));
           batch.keys.add(name);
         });
   }

@@ -68,16 +68,18 @@ record ObjectAnnotations(Backend backend) {
     var object = requested.info(backend);
     var command = command(bucket, request.key(), requested.selector(), name, precondition);
     var stored =
-        new BodyWriter(backend)
+        backend
+            .bodies()
             .storeBody(
                 utf8Only(request.payload()),
                 clientDigests,
-                new BodyWriter(backend).ownerOfObject(bucket, request.key()),
+                backend.bodies().ownerOfObject(bucket, request.key()),
                 object.storageClass(),
                 body -> RecoveryRecordFormat.encode(bucket, command.apply(body)));
     var version =
         requested.changed(
-            new BodyWriter(backend)
+            backend
+                .bodies()
                 .commit(command.apply(stored), stored, Reply.ChangeVersion.Changed.class));
     var headers = S3Response.etag(stored.digests().etag());
     addVersion(headers, bucket, version);
@@ -318,18 +320,18 @@ record ObjectAnnotations(Backend backend) {
         new ContentReader.Source(
             ContentReader.open(backend, annotation.content(), 0, info.length()))) {
       stored =
-          new BodyWriter(backend)
+          backend
+              .bodies()
               .storeCopy(
                   bytes,
                   info.length(),
                   algorithm,
-                  new BodyWriter(backend).ownerOfObject(target.bucket(), target.key()),
+                  backend.bodies().ownerOfObject(target.bucket(), target.key()),
                   target.storageClass(),
                   body -> RecoveryRecordFormat.encode(target.bucket(), command.apply(body)));
     }
     var reply =
-        new BodyWriter(backend)
-            .commit(command.apply(stored), stored, Reply.ChangeVersion.Changed.class);
+        backend.bodies().commit(command.apply(stored), stored, Reply.ChangeVersion.Changed.class);
     if (!(reply instanceof Reply.ChangeVersion.Changed)) {
       throw sourceChanged();
     }

@@ -72,7 +72,7 @@ public final class Operations {
           case PREFLIGHT -> new Preflight(backend);
 
           // Objects.
-          case PUT_OBJECT -> new PutObject(backend);
+          case PUT_OBJECT -> ExtractArchive.orPutObject(backend);
           case POST_OBJECT -> new PostObject(backend);
           case GET_OBJECT -> new GetObject(backend, fetcher, true);
           case HEAD_OBJECT -> new GetObject(backend, fetcher, false);

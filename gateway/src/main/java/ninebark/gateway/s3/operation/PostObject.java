@@ -19,7 +19,7 @@ import ninebark.gateway.s3.parameter.ObjectUrl;
 record PostObject(Backend backend) implements Operation {
   @Override
   public S3Response handle(S3Request request) throws IOException {
-    var stored = new PutObject(backend).handle(request);
+    var stored = ExtractArchive.orPutObject(backend).handle(request);
     var etag = stored.headers().first("etag").orElse("");
     var redirect =
         request

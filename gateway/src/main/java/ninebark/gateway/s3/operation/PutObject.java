@@ -3,10 +3,10 @@ package ninebark.gateway.s3.operation;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.digest.Checksums;
+import ninebark.gateway.protocol.document.AccessControlList;
 import ninebark.gateway.protocol.request.Conditions;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
@@ -23,50 +23,31 @@ import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
 import ninebark.gateway.s3.parameter.ObjectTags;
 import ninebark.metadata.Command;
+import ninebark.metadata.Header;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectLock;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.Tag;
 import ninebark.metadata.rows.RecoveryRecordFormat;
 
-/** PUT /bucket/key. */
+/** PUT /bucket/key. The methods follow each other as the steps of a request do. */
 record PutObject(Backend backend) implements Operation {
-  /** An object whose body is stored, and which only has to be committed. */
-  record Upload(
-      Command.PutObject command,
-      BodyWriter.Stored body,
-      ObjectEncryption encryption,
-      LifecycleHeaders lifecycle) {}
-
   @Override
   public S3Response handle(S3Request request) throws IOException {
-    new BodyWriter(backend).checkLoad(request.payload());
-    if (ExtractArchive.isRequested(request)) {
-      return new ExtractArchive(backend).handle(request);
-    }
-    var upload = store(request);
-    var committed = commit(backend, request, upload.command(), upload.body());
-    var checksum = upload.body().checksum();
-    var response = Headers.builder();
-    committed.version().ifPresent(id -> response.add("x-amz-version-id", id.text()));
-    upload
-        .lifecycle()
-        .addExpiration(
-            response,
-            committed.lastModified(),
-            upload.body().length(),
-            upload.command().object().tags());
-    upload.encryption().addTo(response);
-    response.add("etag", committed.etag().quoted());
-    response.add(Checksums.header(checksum.algorithm()), checksum.value());
-    response.add("x-amz-checksum-type", checksum.kind().name());
-    return S3Response.of(200, response.build());
+    var upload = check(request);
+    // Data first, metadata last: the body is invisible until the commit. If the gateway fails in
+    // between, garbage collection removes it.
+    var body = store(upload);
+    var committed = commit(backend, request, upload.command(body), body);
+    return respond(upload, body, committed);
   }
 
-  /** Checks a request and stores its body, which is invisible until the commit. */
-  Upload store(S3Request request) throws IOException {
+  /** Reads the headers, and refuses all that can be refused before the client sends its body. */
+  Upload check(S3Request request) throws IOException {
+    backend.bodies().checkLoad(request.payload());
     var bucket = request.bucket();
     var acl = new Acls(backend).ofNewObject(request);
     var encryption = ObjectEncryption.requested(request, backend);
@@ -85,51 +66,55 @@ record PutObject(Backend backend) implements Operation {
           "Content-MD5 OR x-amz-checksum- HTTP header is required for Put Object requests with"
               + " Object Lock parameters");
     }
-    new BodyWriter(backend).checkLength(request.payload());
+    backend.bodies().checkLength(request.payload());
     checkPreconditionEarly(backend, request, precondition);
     QuotaCheck.checkEarly(
         backend, bucket, request.key(), Optional.empty(), request.payload().decodedLength());
     var lifecycle = LifecycleHeaders.of(request, backend);
+    return new Upload(
+        request,
+        acl,
+        encryption,
+        headers,
+        storageClass,
+        clientDigests,
+        precondition,
+        tags,
+        lock,
+        imported,
+        lifecycle);
+  }
 
-    // Data first, metadata last: the data is invisible until the commit. If the commit fails,
-    // garbage collection removes the data.
-    Function<BodyWriter.Stored, Command.PutObject> command =
-        body ->
-            new Command.PutObject(
-                bucket.id(),
-                request.key(),
-                new NewObject(
-                    imported
-                        .flatMap(ImportHeaders::etag)
-                        .orElseGet(() -> encryption.etag(body.digests())),
-                    body.length(),
-                    storageClass,
-                    acl.owner(),
-                    headers,
-                    List.of(body.checksum()),
-                    tags,
-                    acl.grants(),
-                    lock,
-                    body.content(),
-                    imported.map(ImportHeaders::version)),
-                precondition);
-    var stored =
-        new BodyWriter(encryption.apply(backend))
-            .storeBody(
-                request.payload(),
-                clientDigests,
-                new BodyWriter(backend).ownerOfObject(bucket, request.key()),
-                storageClass,
-                body -> RecoveryRecordFormat.encode(bucket, command.apply(body)));
-    return new Upload(command.apply(stored), stored, encryption, lifecycle);
+  /** Evaluates the precondition before the client sends its body. The commit evaluates it again. */
+  static void checkPreconditionEarly(Backend backend, S3Request request, Precondition precondition)
+      throws IOException {
+    if (!(precondition instanceof Precondition.None)) {
+      var current = backend.query(new Query.HeadObject(request.bucket().id(), request.key()));
+      Conditions.checkEarly(precondition, current.hit().map(ObjectInfo::etag));
+    }
+  }
+
+  /**
+   * Receives and verifies the body. A small body stays in memory, and travels inside the command. A
+   * larger one becomes durable stripes, the last of which also holds the command, so that a lost
+   * index can be recovered from the disks.
+   */
+  BodyWriter.Stored store(Upload upload) throws IOException {
+    var request = upload.request();
+    var bodies = upload.encryption().apply(backend).bodies();
+    return bodies.storeBody(
+        request.payload(),
+        upload.clientDigests(),
+        bodies.ownerOfObject(request.bucket(), request.key()),
+        upload.storageClass(),
+        body -> RecoveryRecordFormat.encode(request.bucket(), upload.command(body)));
   }
 
   /** Commits a stored object, or throws the matching error. */
   static Reply.PutObject.Stored commit(
       Backend backend, S3Request request, Command.PutObject command, BodyWriter.Stored body)
       throws IOException {
-    return stored(
-        request, new BodyWriter(backend).commit(command, body, Reply.PutObject.Stored.class));
+    return stored(request, backend.bodies().commit(command, body, Reply.PutObject.Stored.class));
   }
 
   /** Returns the reply to a commit that succeeded, or throws the matching error. */
@@ -147,12 +132,55 @@ record PutObject(Backend backend) implements Operation {
     };
   }
 
-  /** Evaluates the precondition before the client sends its body. The commit evaluates it again. */
-  static void checkPreconditionEarly(Backend backend, S3Request request, Precondition precondition)
-      throws IOException {
-    if (!(precondition instanceof Precondition.None)) {
-      var current = backend.query(new Query.HeadObject(request.bucket().id(), request.key()));
-      Conditions.checkEarly(precondition, current.hit().map(ObjectInfo::etag));
+  private static S3Response respond(
+      Upload upload, BodyWriter.Stored body, Reply.PutObject.Stored committed) {
+    var response = Headers.builder();
+    committed.version().ifPresent(id -> response.add("x-amz-version-id", id.text()));
+    upload
+        .lifecycle()
+        .addExpiration(response, committed.lastModified(), body.length(), upload.tags());
+    upload.encryption().addTo(response);
+    response.add("etag", committed.etag().quoted());
+    response.add(Checksums.header(body.checksum().algorithm()), body.checksum().value());
+    response.add("x-amz-checksum-type", body.checksum().kind().name());
+    return S3Response.of(200, response.build());
+  }
+
+  /**
+   * A checked request whose body has not been read yet.
+   *
+   * @param imported the id, time and ETag that the version had in another store
+   */
+  record Upload(
+      S3Request request,
+      AccessControlList acl,
+      ObjectEncryption encryption,
+      List<Header> headers,
+      String storageClass,
+      ClientDigests clientDigests,
+      Precondition precondition,
+      List<Tag> tags,
+      ObjectLock lock,
+      Optional<ImportHeaders> imported,
+      LifecycleHeaders lifecycle) {
+    /** Returns the command that makes the object visible. */
+    Command.PutObject command(BodyWriter.Stored body) {
+      var object =
+          new NewObject(
+              imported
+                  .flatMap(ImportHeaders::etag)
+                  .orElseGet(() -> encryption.etag(body.digests())),
+              body.length(),
+              storageClass,
+              acl.owner(),
+              headers,
+              List.of(body.checksum()),
+              tags,
+              acl.grants(),
+              lock,
+              body.content(),
+              imported.map(ImportHeaders::version));
+      return new Command.PutObject(request.bucket().id(), request.key(), object, precondition);
     }
   }
 }

@@ -31,8 +31,8 @@ record UploadPart(Backend backend) implements Operation {
   public S3Response handle(S3Request request) throws IOException {
     int number = RequestedUpload.partNumber(request);
     var clientDigests = ClientDigests.of(request.headers(), request.payload());
-    new BodyWriter(backend).checkLength(request.payload());
-    new BodyWriter(backend).checkLoad(request.payload());
+    backend.bodies().checkLength(request.payload());
+    backend.bodies().checkLoad(request.payload());
     var upload = RequestedUpload.find(request, backend);
     QuotaCheck.checkEarly(
         backend,
@@ -42,7 +42,9 @@ record UploadPart(Backend backend) implements Operation {
         request.payload().decodedLength());
     var encryption = ObjectEncryption.ofPart(request, backend, upload.headers());
     var stored =
-        new BodyWriter(encryption.apply(backend))
+        encryption
+            .apply(backend)
+            .bodies()
             .storeBody(
                 request.payload(),
                 withUploadAlgorithm(clientDigests, upload),
@@ -146,7 +148,7 @@ record UploadPart(Backend backend) implements Operation {
       BodyWriter.Stored stored)
       throws IOException {
     var command = command(request, upload, encryption, number, stored);
-    return switch (new BodyWriter(backend).commit(command, stored, Reply.PutPart.Stored.class)) {
+    return switch (backend.bodies().commit(command, stored, Reply.PutPart.Stored.class)) {
       case Reply.PutPart.Stored(var lastModified) -> lastModified;
       case Reply.PutPart.NoSuchUpload() -> throw RequestedUpload.noSuchUpload(upload.id().value());
       case Reply.PutPart.NoSuchBucket() -> throw request.noSuchBucket();

@@ -45,7 +45,9 @@ record UploadPartCopy(Backend backend) implements Operation {
                 range.first(),
                 range.length()))) {
       stored =
-          new BodyWriter(encryption.apply(backend))
+          encryption
+              .apply(backend)
+              .bodies()
               .storeCopy(
                   bytes,
                   range.length(),

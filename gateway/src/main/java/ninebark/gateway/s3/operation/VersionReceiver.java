@@ -171,7 +171,7 @@ final class VersionReceiver {
                     content,
                     Optional.of(imported(version))),
                 Precondition.NONE);
-    var writer = new BodyWriter(accepted.encryption().apply(backend));
+    var writer = accepted.encryption().apply(backend).bodies();
     var stored =
         store(
             writer,
@@ -401,7 +401,7 @@ final class VersionReceiver {
                 body.checksums(),
                 content);
     var create = creation(bucket, version, accepted, upload.contentId());
-    var writer = new BodyWriter(accepted.encryption().apply(backend));
+    var writer = accepted.encryption().apply(backend).bodies();
     var stored =
         store(
             writer,
@@ -479,7 +479,7 @@ final class VersionReceiver {
                 body.checksums(),
                 content,
                 Precondition.NONE);
-    var writer = new BodyWriter(backend);
+    var writer = backend.bodies();
     var stored =
         store(
             writer,

@@ -168,7 +168,7 @@ public final class ObjectFetcher implements AutoCloseable {
   private void store(Name name, OriginClient.Opened object) throws IOException {
     var bucket = origins.bucket(name.bucket());
     var info = Origins.info(bucket, name.key(), object.attributes());
-    var writer = new BodyWriter(backend);
+    var writer = backend.bodies();
     var stored =
         writer.storeCopy(
             object.body(),

@@ -21,7 +21,6 @@ import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
-import ninebark.gateway.s3.backend.BodyWriter;
 import ninebark.gateway.s3.backend.EncryptionContext;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.AccountId;
@@ -287,7 +286,7 @@ public record ReplicationCheck(Backend backend, S3Request request) {
   }
 
   private void validateLength(Body body) {
-    var _ = new BodyWriter(backend).checkedLength(body.length());
+    var _ = backend.bodies().checkedLength(body.length());
   }
 
   private static void validatePart(int number, ETag etag) {
