@@ -2,6 +2,7 @@ package ninebark.gateway;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.error.S3Error;
@@ -66,7 +67,8 @@ record Handlers(
   Operation ofPast(S3Operation operation, Bucket bucket, String prefix, Instant moment, Instant now)
       throws IOException {
     var past = PastIndex.of(backend, bucket, prefix, moment, now);
-    var handler = new Operations(backend.with(past), Optional.empty()).of(operation).orElseThrow();
+    var handler =
+        new Operations(backend.with(past), Optional.empty(), Map.of()).of(operation).orElseThrow();
     return request -> {
       if (request.objectKey().isEmpty() || request.query().has("versionId")) {
         return handler.handle(request);

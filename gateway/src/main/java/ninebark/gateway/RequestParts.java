@@ -34,6 +34,7 @@ import ninebark.gateway.services.iam.OrganizationsApi;
 import ninebark.gateway.services.kms.KmsApi;
 import ninebark.gateway.services.kms.KmsKeys;
 import ninebark.gateway.services.minio.MinioApi;
+import ninebark.gateway.services.minio.ReplicationOperations;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.snapshot.IdentityCopies;
 import ninebark.metadata.snapshot.IndexSnapshots;
@@ -183,12 +184,14 @@ final class RequestParts {
   }
 
   private Handlers handlers(Backend backend) {
+    var extensions = new ReplicationOperations(backend).handlers();
     return new Handlers(
         backend,
-        new Operations(backend, Optional.empty()),
+        new Operations(backend, Optional.empty(), extensions),
         new Operations(
             backend.with(new ReadThroughIndex(backend.index(), origins, fetcher)),
-            Optional.of(fetcher)),
+            Optional.of(fetcher),
+            extensions),
         authorizer);
   }
 

@@ -39,6 +39,7 @@ import ninebark.gateway.s3.operation.Operations;
 import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.gateway.s3.watch.ChangeWatches;
+import ninebark.gateway.services.minio.ReplicationOperations;
 import ninebark.metadata.Index;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.lifecycle.DayLength;
@@ -60,38 +61,38 @@ final class CoverageTable {
   /** Returns the rows with a handler. */
   static Set<S3Operation> handled() {
     var index = unused(Index.class);
-    var operations =
-        new Operations(
-            new Backend(
+    var backend =
+        new Backend(
+            index,
+            new BucketDocuments(index, _ -> PublicAccessBlock.NONE, 0),
+            new DataCipher(new byte[32]),
+            unused(ObjectKeys.class),
+            unused(Stripes.class),
+            StorageClasses.of(Map.of(StorageClasses.STANDARD, Scheme.rs(6, 2))),
+            unused(PrincipalNames.class),
+            unused(AccountSettings.class),
+            unused(ResourceAuthorizer.class),
+            Md5.JDK,
+            () -> 1,
+            () -> new UploadId("0".repeat(32)),
+            DayLength.ONE_DAY,
+            (bucket, version) -> {},
+            new BucketLogs(_ -> {}, new DeliveryProblems(InstantSource.system())),
+            new Destinations(Map.of(), unused(StoredDestinations.class)),
+            new ChangeWatches(index),
+            new ReplicationTargets(
                 index,
-                new BucketDocuments(index, _ -> PublicAccessBlock.NONE, 0),
-                new DataCipher(new byte[32]),
-                unused(ObjectKeys.class),
-                unused(Stripes.class),
-                StorageClasses.of(Map.of(StorageClasses.STANDARD, Scheme.rs(6, 2))),
-                unused(PrincipalNames.class),
-                unused(AccountSettings.class),
-                unused(ResourceAuthorizer.class),
-                Md5.JDK,
-                () -> 1,
-                () -> new UploadId("0".repeat(32)),
-                DayLength.ONE_DAY,
-                (bucket, version) -> {},
-                new BucketLogs(_ -> {}, new DeliveryProblems(InstantSource.system())),
-                new Destinations(Map.of(), unused(StoredDestinations.class)),
-                new ChangeWatches(index),
-                new ReplicationTargets(
-                    index,
-                    new SecretBox(new byte[32]),
-                    arn -> arn,
-                    (_, _) -> {},
-                    new ReplicationProgress(Instant.EPOCH, List::of)),
-                unused(Counter.class),
-                Limits.DEFAULT,
-                List.of(),
-                false,
-                MinioCompatibility.DEFAULT),
-            Optional.empty());
+                new SecretBox(new byte[32]),
+                arn -> arn,
+                (_, _) -> {},
+                new ReplicationProgress(Instant.EPOCH, List::of)),
+            unused(Counter.class),
+            Limits.DEFAULT,
+            List.of(),
+            false,
+            MinioCompatibility.DEFAULT);
+    var operations =
+        new Operations(backend, Optional.empty(), new ReplicationOperations(backend).handlers());
     var handled = EnumSet.noneOf(S3Operation.class);
     for (var operation : S3Operation.values()) {
       if (operations.of(operation).isPresent()) {

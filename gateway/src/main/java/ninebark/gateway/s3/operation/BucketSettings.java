@@ -27,7 +27,7 @@ import ninebark.metadata.Reply;
  * Handlers of bucket settings that are configuration documents or have a fixed value. Valid
  * documents are stored and returned unchanged.
  */
-record BucketSettings(Backend backend) {
+public record BucketSettings(Backend backend) {
   static final String XML = "application/xml";
 
   <T> Operation put(DocumentKind<T> kind) {
@@ -172,7 +172,7 @@ record BucketSettings(Backend backend) {
    *
    * @param conflict the message if the state of versioning or Object Lock forbids the change
    */
-  static void change(
+  public static void change(
       S3Request request, Backend backend, Command<Reply.ChangeBucket> command, String conflict)
       throws IOException {
     switch (backend.submit(command)) {

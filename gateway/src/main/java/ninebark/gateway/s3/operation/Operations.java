@@ -29,8 +29,11 @@ public final class Operations {
 
   /**
    * @param fetcher for requests that concern buckets with an origin
+   * @param extensions the handlers that higher packages add, such as those for MinIO's clients
    */
-  public Operations(Backend backend, Optional<ObjectFetcher> fetcher) {
+  public Operations(
+      Backend backend, Optional<ObjectFetcher> fetcher, Map<S3Operation, Operation> extensions) {
+    handlers.putAll(extensions);
     for (var operation : S3Operation.values()) {
       handler(operation, backend, fetcher).ifPresent(handler -> handlers.put(operation, handler));
     }
@@ -170,9 +173,6 @@ public final class Operations {
           case GET_BUCKET_REPLICATION -> new BucketReplication(backend)::get;
           case PUT_BUCKET_REPLICATION -> new BucketReplication(backend)::put;
           case DELETE_BUCKET_REPLICATION -> new BucketReplication(backend)::delete;
-          case GET_BUCKET_REPLICATION_METRICS -> new ReplicationState(backend)::metrics;
-          case GET_BUCKET_REPLICATION_RESYNC -> new ReplicationState(backend)::resyncStatus;
-          case PUT_BUCKET_REPLICATION_RESYNC -> new ReplicationState(backend)::resync;
           case GET_BUCKET_LOGGING -> new BucketLogging(backend)::get;
           case PUT_BUCKET_LOGGING -> new BucketLogging(backend)::put;
 

@@ -1,28 +1,43 @@
-package ninebark.gateway.s3.operation;
+package ninebark.gateway.services.minio;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import ninebark.gateway.events.feed.ConsumerState;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
+import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Backend;
+import ninebark.gateway.s3.operation.BucketSettings;
+import ninebark.gateway.s3.operation.Operation;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Command;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The requests behind {@code mc replicate status} and {@code mc replicate resync}. */
-record ReplicationState(Backend backend) {
+/**
+ * The requests behind {@code mc replicate status} and {@code mc replicate resync}. MinIO addresses
+ * them to a bucket, so they pass the pipeline of S3 instead of {@link MinioApi}.
+ */
+public record ReplicationOperations(Backend backend) {
   private static final JsonMapper JSON = new JsonMapper();
 
+  /** Returns the handlers, which the gateway adds to those of S3. */
+  public Map<S3Operation, Operation> handlers() {
+    return Map.of(
+        S3Operation.GET_BUCKET_REPLICATION_METRICS, this::metrics,
+        S3Operation.GET_BUCKET_REPLICATION_RESYNC, this::resyncStatus,
+        S3Operation.PUT_BUCKET_REPLICATION_RESYNC, this::resync);
+  }
+
   /** GET /bucket?replication-metrics. The newer form of clients has a value. */
-  S3Response metrics(S3Request request) throws IOException {
+  private S3Response metrics(S3Request request) throws IOException {
     var progress = backend.replicationTargets().progress();
     var metrics = JsonNodeFactory.instance.objectNode();
     var targets = metrics.putObject("Stats");
@@ -65,7 +80,7 @@ record ReplicationState(Backend backend) {
   }
 
   /** GET /bucket?replication-reset-status: whether existing objects are being replicated. */
-  S3Response resyncStatus(S3Request request) throws IOException {
+  private S3Response resyncStatus(S3Request request) throws IOException {
     var progress = backend.replicationTargets().progress();
     var result = JsonNodeFactory.instance.objectNode();
     var targets = result.putArray("target");
@@ -91,7 +106,7 @@ record ReplicationState(Backend backend) {
   }
 
   /** PUT /bucket?replication-reset: compares both buckets, and replicates what is missing. */
-  S3Response resync(S3Request request) throws IOException {
+  private S3Response resync(S3Request request) throws IOException {
     if (request.query().has("older-than")) {
       throw S3Error.NOT_IMPLEMENTED.because(
           "All missing versions are copied, of any age. Please omit --older-than.");
