@@ -26,8 +26,8 @@ public final class MachineEndpoints {
   static final String INVITE = "/nodes/invite";
   static final String LIST = "/nodes";
   static final String ACCEPT = "/nodes/accept";
+  static final String REMOVE_STOLEN = "/nodes/remove-stolen";
   static final String YES = "yes";
-  static final String STOLEN = "stolen";
   static final String ROLES = "roles";
   static final String MINUTES = "minutes";
   static final String REPLACE = "replace";
@@ -132,8 +132,7 @@ public final class MachineEndpoints {
     var name = request.parameter(DiskEndpoints.NODE).orElse("");
     var machine = cluster.flatMap(list -> list.member().machines().member(name));
     if (machine.isEmpty()) {
-      return Response.error(
-          404, "found no machine '%s'; 'ninebark node list' shows all".formatted(name));
+      return unknownMachine(name);
     }
     var consent = cluster.orElseThrow().consent();
     try {
@@ -146,48 +145,76 @@ public final class MachineEndpoints {
     }
   }
 
-  /**
-   * Returns the endpoints about disks, of which that for removals also removes members.
-   *
-   * @param local as in {@link #invite}. The removal of a stolen machine gives up data that still
-   *     exists, so a stolen access key must not suffice for it
-   */
+  /** Returns the endpoints about disks, of which that for removals also removes members. */
   public static Map<String, AdminEndpoint> withRemoval(
-      Map<String, AdminEndpoint> disks,
-      ListChanges removal,
-      IntSupplier missingMirrorCount,
-      Function<AdminEndpoint.Handler, AdminEndpoint> local) {
+      Map<String, AdminEndpoint> disks, ListChanges cluster, IntSupplier missingMirrorCount) {
     var all = new HashMap<>(disks);
     all.put(
         DiskEndpoints.REMOVE,
         AdminEndpoint.post(
             AdminAction.MANAGE_DISKS,
-            request -> {
-              var name = request.parameter(DiskEndpoints.NODE).filter(removal::isMachine);
-              if (name.isEmpty()) {
-                return disks.get(DiskEndpoints.REMOVE).handler().handle(request);
-              }
-              boolean isStolen = request.parameter(STOLEN).isPresent();
-              if (!isStolen
-                  && missingMirrorCount.getAsInt() > 0
-                  && removal
-                      .machines()
-                      .member(name.get())
-                      .filter(one -> one.has(ProcessRole.INDEX))
-                      .isPresent()) {
-                return Response.error(
-                    409,
-                    "the index needs its other replicas until its mirrors on this machine are complete; see 'ninebark status'");
-              }
-              AdminEndpoint.Handler remove =
-                  _ -> {
-                    var refusal = removal.remove(name.get(), isStolen);
-                    return refusal.isPresent()
-                        ? Response.error(409, refusal.get())
-                        : disks.get(DiskEndpoints.LIST).handler().handle(request);
-                  };
-              return (isStolen ? local.apply(remove).handler() : remove).handle(request);
-            }));
+            request -> remove(disks, cluster, missingMirrorCount, request)));
     return all;
+  }
+
+  private static Response remove(
+      Map<String, AdminEndpoint> disks,
+      ListChanges cluster,
+      IntSupplier missingMirrorCount,
+      Request request)
+      throws IOException {
+    var name = request.parameter(DiskEndpoints.NODE).filter(cluster::isMachine);
+    if (name.isEmpty()) {
+      return disks.get(DiskEndpoints.REMOVE).handler().handle(request);
+    }
+    if (missingMirrorCount.getAsInt() > 0 && hasReplica(cluster, name.get())) {
+      return Response.error(
+          409,
+          "the index needs its other replicas until its mirrors on this machine are complete; see"
+              + " 'ninebark status'");
+    }
+    return disksUnless(cluster.remove(name.get(), /* isStolen= */ false), disks, request);
+  }
+
+  private static boolean hasReplica(ListChanges cluster, String name) throws IOException {
+    return cluster.machines().member(name).filter(one -> one.has(ProcessRole.INDEX)).isPresent();
+  }
+
+  /**
+   * Returns the endpoint {@code POST /nodes/remove-stolen}.
+   *
+   * @param cluster empty in a single server
+   * @param local as in {@link #invite}. The removal of a stolen machine gives up data that still
+   *     exists, so a stolen access key must not suffice for it
+   */
+  public static Map<String, AdminEndpoint> removalOfStolen(
+      Map<String, AdminEndpoint> disks,
+      Optional<ListChanges> cluster,
+      Function<AdminEndpoint.Handler, AdminEndpoint> local) {
+    return Map.of(REMOVE_STOLEN, local.apply(request -> removeStolen(disks, cluster, request)));
+  }
+
+  private static Response removeStolen(
+      Map<String, AdminEndpoint> disks, Optional<ListChanges> cluster, Request request)
+      throws IOException {
+    var name = request.parameter(DiskEndpoints.NODE).orElse("");
+    if (cluster.isEmpty() || !cluster.get().isMachine(name)) {
+      return unknownMachine(name);
+    }
+    return disksUnless(cluster.get().remove(name, /* isStolen= */ true), disks, request);
+  }
+
+  /** Responds to a removal with its refusal, or else with the list of disks. */
+  private static Response disksUnless(
+      Optional<String> refusal, Map<String, AdminEndpoint> disks, Request request)
+      throws IOException {
+    return refusal.isPresent()
+        ? Response.error(409, refusal.get())
+        : disks.get(DiskEndpoints.LIST).handler().handle(request);
+  }
+
+  private static Response unknownMachine(String name) {
+    return Response.error(
+        404, "found no machine '%s'; 'ninebark node list' shows all".formatted(name));
   }
 }

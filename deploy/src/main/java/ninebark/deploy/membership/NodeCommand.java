@@ -188,17 +188,14 @@ public final class NodeCommand extends CommandGroup {
           boolean isStolen,
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
-    var parameters = new HashMap<>(node.selected());
-    if (isStolen) {
-      parameters.put(MachineEndpoints.STOLEN, "yes");
-    }
+    var path = isStolen ? MachineEndpoints.REMOVE_STOLEN : DiskEndpoints.REMOVE;
     var next =
         isStolen
             ? "Go on with the steps of 'A machine was stolen' in deploy/docs/operations/GROW.md."
             : "Erase its drives and its data folder before you give them away.";
     // The list of disks would still show those of this machine, which leave it a moment later.
     return server.print(
-        to -> to.command(DiskEndpoints.REMOVE, parameters),
+        to -> to.command(path, node.selected()),
         DisksView.class,
         _ ->
             "Machine %s is removed. The others lock it out within seconds, which 'ninebark node list' confirms.%n%s%n"

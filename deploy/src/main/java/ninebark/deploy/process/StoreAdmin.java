@@ -268,11 +268,9 @@ final class StoreAdmin {
             .map(
                 list ->
                     MachineEndpoints.withRemoval(
-                        disks,
-                        list,
-                        data.cluster().orElseThrow()::missingMirrorCount,
-                        backup::local))
+                        disks, list, data.cluster().orElseThrow()::missingMirrorCount))
             .orElse(disks));
+    endpoints.putAll(MachineEndpoints.removalOfStolen(disks, members, backup::local));
     endpoints.putAll(MachineEndpoints.members(members));
     Supplier<ClassOrder> order = workers.transitions::classOrder;
     var next = new NextAction(data.index, workers.rules, order, config.lifecycle().day(), clock);

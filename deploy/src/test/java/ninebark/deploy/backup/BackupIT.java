@@ -192,7 +192,8 @@ class BackupIT {
             "/backup/keep",
             "/keys/rotate",
             "/keys/end-sessions",
-            "/nodes/invite")) {
+            "/nodes/invite",
+            "/nodes/remove-stolen")) {
       assertThatThrownBy(() -> intruder.command(path, Map.of())).hasMessageContaining("status 403");
     }
     KEYS.forEach(key -> s3.deleteObject(r -> r.bucket(BUCKET).key(key)));
