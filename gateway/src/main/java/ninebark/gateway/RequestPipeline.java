@@ -56,7 +56,26 @@ import ninebark.storagenode.background.Cost;
 /**
  * Entry point of all S3 requests. Each request is routed, authenticated and authorized here before
  * its handler runs, and only here do failures become S3 errors. A request that lasts long comes
- * back for a new decision, see {@link RunningAuthorization}. Threads: safe.
+ * back for a new decision, see {@link RunningAuthorization}.
+ *
+ * <p>A request passes these stages, and any of them may refuse it:
+ *
+ * <ol>
+ *   <li><b>Routed.</b> {@link #serveS3} finds its bucket, key and operation. Requests to other
+ *       services, such as IAM, and CORS preflights leave the pipeline here.
+ *   <li><b>Authenticated</b> ({@link Received}). Its signature matches this gateway's copy of the
+ *       identities, or it has none. A browser form has its signature in the body, so it continues
+ *       in {@link #serveForm}.
+ *   <li><b>Authorized</b> ({@link Authorized}). One query reads the bucket and the epoch of the
+ *       identities, and the signature is verified again if they have changed. Then rate limits,
+ *       policies and ACLs decide. {@link SmallUploads} save that query by using remembered
+ *       settings, which their commit confirms.
+ *   <li><b>Running.</b> The handler reads the body and returns the response, which {@link
+ *       Responses} sends.
+ *   <li><b>Recorded.</b> Whatever its outcome, it is counted in the logs and metrics.
+ * </ol>
+ *
+ * <p>Threads: safe.
  */
 final class RequestPipeline implements HttpService {
 

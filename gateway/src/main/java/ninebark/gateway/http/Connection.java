@@ -22,6 +22,20 @@ import org.slf4j.LoggerFactory;
  * One client's HTTP connection. Parses requests, hands each to a virtual thread, one after the
  * other, and sends the response. Pipelined requests wait in the receive buffer.
  *
+ * <p>Each request takes the connection once round these states:
+ *
+ * <ol>
+ *   <li>{@code HEAD} waits for a complete request head, and then starts the request's thread.
+ *   <li>{@code BODY} passes the body to that thread, and reads only while its queue has room. A
+ *       request without a body skips this state.
+ *   <li>{@code SERVING} waits for the end of the response, and returns to {@code HEAD}.
+ * </ol>
+ *
+ * <p>Any of them leads to {@code LINGERING} if the connection cannot be used again: after a
+ * malformed request, a response before the end of the body, or if the client or a stopping server
+ * wants no further request. That state sends the last bytes and discards what arrives for a while,
+ * because a client that is still sending would otherwise get a reset instead of the response.
+ *
  * <p>Memory: a connection reserves memory for an incomplete request head, for body bytes not yet
  * read, and for response bytes not yet sent. The request itself reserves more through its {@link
  * Exchange}, until the last byte of the response is sent.

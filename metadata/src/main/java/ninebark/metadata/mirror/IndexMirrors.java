@@ -64,6 +64,16 @@ import org.slf4j.event.Level;
  * <p>A mirror that cannot be written leaves the {@link MirrorSet} before the next entry is applied,
  * and another disk takes its place.
  *
+ * <p>A mirror is <em>joining</em> while its first copy of the rows is written, and protects nothing
+ * yet. It is <em>complete</em> once a new set names it, and from then on entries wait for it. It is
+ * <em>dropped</em> if it fails, is damaged or responds too late. A dropped mirror never returns,
+ * but its disk may get a new one when no thread waits for the device any more.
+ *
+ * <p>The owner calls {@link #open} before it opens the replica, {@link #begin} before the first
+ * entry, and {@link #start} when the disks accept writes. At a stop, {@link #close} ends the
+ * creation of mirrors, and {@link #end} the writing of entries. If the replica has failed, {@link
+ * #abandon} ends both at once.
+ *
  * <p>While no other device has a mirror, a disk on the replica's own device has one. Its entries
  * are written before they are applied, but synced only once a second. It gives way if space is
  * short. If there are several disks on that device, the mirror and the replica are on different

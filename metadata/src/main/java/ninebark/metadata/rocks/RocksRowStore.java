@@ -55,6 +55,11 @@ import org.slf4j.LoggerFactory;
  * entry's position, and all column families are flushed together. So the state after a crash
  * belongs to one position, and the log replays the rest.
  *
+ * <p>The changes of an entry pass through three states, each of which has its last position. They
+ * are <em>applied</em> when reads see them, <em>stored</em> when they are in RocksDB's memory, and
+ * <em>flushed</em> when they survive a crash. The first two differ only during {@link
+ * #copyInBackground}, which defers later changes so that the copy belongs to one position.
+ *
  * <p>Threads: one writes; any number read. Invariant: nothing reads after {@link #close}; the owner
  * ensures it.
  */

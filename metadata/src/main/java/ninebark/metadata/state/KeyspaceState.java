@@ -46,6 +46,20 @@ import ninebark.storagenode.Extent;
 /**
  * Applies the commands that concern one bucket and one key, using the keyspace's copy of the
  * bucket's settings.
+ *
+ * <p>This class keeps no state beside the rows of its {@link Batch}. A command is refused if this
+ * partition may not change its key, or if the bucket is missing. If a quota applies, the command
+ * runs on a separate draft, which is dropped if it exceeds the quota. The commands move two things
+ * through their states:
+ *
+ * <ul>
+ *   <li>A <b>version</b> begins with a put, a copy, a rename or a completed upload, and is then
+ *       usually the current one of its key. {@link VersionStack} decides whether the next one makes
+ *       it noncurrent or removes it. The extents of a removed version lose a reference in the
+ *       {@link GarbageQueue}.
+ *   <li>A <b>multipart upload</b> is created, collects its parts, and ends when it is completed to
+ *       a version or aborted.
+ * </ul>
  */
 final class KeyspaceState {
   /** Minimum size of every part but the last, as in S3. */

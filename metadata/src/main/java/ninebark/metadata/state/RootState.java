@@ -34,6 +34,12 @@ import ninebark.storagenode.record.Since;
 /**
  * Applies the commands that concern the whole cluster: buckets, the cluster map, the GC watermark,
  * the garbage queue.
+ *
+ * <p>This class keeps no state beside the rows of its {@link Batch}. A bucket <em>exists</em> from
+ * its creation, and changes of its settings raise its epoch. In an index with one partition, one
+ * command deletes it if it is empty. In a split index it is first <em>closing</em>, while all its
+ * partitions are searched for objects. It is then <em>deleted</em> only if its epoch is still the
+ * same, because a request for its objects reopens it.
  */
 final class RootState {
   /** The default quota of an AWS account. */

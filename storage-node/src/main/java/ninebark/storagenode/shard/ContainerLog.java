@@ -28,6 +28,23 @@ import org.slf4j.LoggerFactory;
  * The containers of a disk, one of which is open for appending. Records are written, synced,
  * indexed and acknowledged in this order, all waiting records together.
  *
+ * <p>A container is <em>open</em> until it is full or a write fails, and <em>sealed</em> from then
+ * on. It is <em>compacting</em> while its needed records are copied to the open container, and is
+ * {@linkplain #drop dropped} when it holds none.
+ *
+ * <p>After {@link #recover}, the log itself is in one of these states:
+ *
+ * <ul>
+ *   <li>{@code UP} accepts all records.
+ *   <li>{@code FULL} begins when the free space has shrunk to the reserve, or in a shortage.
+ *       Erasures may still use the reserve. {@link #checkSpace} returns to {@code UP} when there is
+ *       room again.
+ *   <li>{@code SUSPECT} begins when a write or sync fails, and refuses all records. A successful
+ *       {@link #probe} returns to {@code UP} with a new container. If the shard index has failed,
+ *       it may lack durable records, so only {@linkplain #needsReopening reopening} the disk helps,
+ *       which replays them.
+ * </ul>
+ *
  * <p>Threads: the disk's writer, unless stated otherwise. Invariant: the index never points to
  * unsynced records; a container whose write or sync failed is never written again.
  */

@@ -53,6 +53,12 @@ import org.slf4j.LoggerFactory;
  * <p>The identity file identifies a disk, not its path. A disk whose folder is missing or
  * unreadable is offline, and the others start.
  *
+ * <p>Each disk is a {@link LocalDisk}, whose own thread changes its state. It is <em>online</em>
+ * while its {@link ShardStore} is open. It is <em>offline</em> while its folder is missing or its
+ * shard index is being rebuilt, and returns by itself. It is <em>released</em> when an operator
+ * wants to replace its drive, until an empty folder has taken its place or the replacement is
+ * cancelled.
+ *
  * <p>A folder without an identity is ignored, because an empty folder may be a mount point whose
  * device is not mounted. An operator may offer an empty folder by creating a file {@code ADOPT} in
  * it. The folder then becomes the disk that is missing in its AZ, and repair fills it from the

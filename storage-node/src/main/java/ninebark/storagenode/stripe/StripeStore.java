@@ -61,6 +61,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Writes and reads stripes on the disks of a cluster map.
  *
+ * <p>This class owns what all transfers share: the pools of buffers, the codecs, and the {@link
+ * ClusterDisks} with their health. The state of a single transfer is in its {@link ExtentWriter} or
+ * {@link ExtentReader}. The store is <em>open</em> until {@link #close}, then <em>closing</em>
+ * while it refuses new transfers and waits for those that run, and at last <em>closed</em>, with
+ * its native memory freed.
+ *
  * <p>Threads: see {@link Stripes}. Must be closed before the disks; closing waits for open writers
  * and readers.
  */

@@ -32,6 +32,19 @@ import org.slf4j.LoggerFactory;
  * One connection of a client that uses this node's disks. Serves each request on its own virtual
  * thread. Stops reading while too many requests, or too many of their bytes, are being served.
  *
+ * <p>The connection has three states:
+ *
+ * <ol>
+ *   <li><b>Opened.</b> The certificate shows whether the client is only a storage node, which may
+ *       do less than a gateway. The only valid request is {@code Hello}, and the connection is
+ *       closed if none is accepted in time.
+ *   <li><b>Accepted.</b> The {@code Hello} has named this cluster, and the reply has listed this
+ *       node's disks. Requests now run concurrently, and each reply has the id of its request. A
+ *       failure of a disk is a reply, whereas a malformed frame ends the connection.
+ *   <li><b>Closed.</b> Running tasks are interrupted. Reads and appends are not, and run to their
+ *       end.
+ * </ol>
+ *
  * <p>Invariant: a buffer is released only when no disk can touch it any more.
  */
 final class ServerConnection implements FrameChannel.Endpoint {

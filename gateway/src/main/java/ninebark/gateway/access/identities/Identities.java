@@ -50,7 +50,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The gateway's copy of all identities is brought up to date when the index reports a newer
  * epoch. The request pipeline reads that epoch for each request, so a request that begins after a
- * change is evaluated with the change, on every gateway. Threads: safe.
+ * change is evaluated with the change, on every gateway.
+ *
+ * <p>That copy is an immutable {@link IdentitySnapshot}, which only {@link #refresh} replaces. A
+ * {@linkplain #change change} is optimistic: it is drafted on the newest snapshot, and the index
+ * commits it only if the epoch is still the same. Otherwise the snapshot is refreshed, and the
+ * change is drafted again. So even this gateway's own changes reach its copy only through the
+ * index.
+ *
+ * <p>Threads: safe.
  */
 public final class Identities
     implements AccessKeys, AccountSettings, PrincipalNames, StoredDestinations {

@@ -50,8 +50,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicates a bucket of this store, the source, to a target bucket. For each change, it sends the
- * version as it is now, so retried and late changes are idempotent. Threads: safe.
+ * Replicates a bucket of this store, the source, to one target bucket. Its work comes from the
+ * bucket's change feed ({@link Consumer}), and from comparisons that have found a difference
+ * ({@link RangeRepair.Sender}). It remembers nothing between calls. For each change, it reads the
+ * version as it is now and sends that, so retried and late changes are idempotent.
+ *
+ * <h2>States of a version</h2>
+ *
+ * <ul>
+ *   <li><b>Pending.</b> A rule selects the version, and the target has not confirmed it. This
+ *       status is not stored, because it follows from the cursor in the feed. If the target is
+ *       unreachable or refuses the access key, the status stays, and the feed retries.
+ *   <li><b>Completed.</b> The target has confirmed the version, which {@link VersionStatuses}
+ *       stores.
+ *   <li><b>Failed.</b> The fault concerns this version alone, so other keys go on. If the target
+ *       has refused it or its bytes are unreadable, the feed retries it. If a KMS key is missing,
+ *       if it would replace an object that was written at the target, or if a wrong clock has dated
+ *       it after the current version, it leaves the feed and waits for a comparison. It becomes
+ *       completed as soon as the target confirms it.
+ * </ul>
+ *
+ * <h2>Requests to the target</h2>
+ *
+ * <ul>
+ *   <li>A new version or delete marker travels through the {@link VersionSender}. Small ones share
+ *       a request, and are sent one by one if that request is refused.
+ *   <li>Changed tags, ACLs and locks are S3's own PUT requests. If the target lacks the version,
+ *       the whole version is sent instead.
+ *   <li>The removal of a version is a DELETE, if the rule asks for that. A DELETE also follows a
+ *       slow copy whose version has disappeared meanwhile, because the copy may have arrived after
+ *       the removal.
+ *   <li>Nothing is sent for changes that replication itself has made, so two sites can replicate to
+ *       each other. Nor is anything sent for lifecycle actions, because the target has rules of its
+ *       own.
+ * </ul>
+ *
+ * <p>Threads: safe.
  */
 final class BucketReplicator implements Consumer, RangeRepair.Sender {
   private static final Logger LOG = LoggerFactory.getLogger(BucketReplicator.class);

@@ -80,7 +80,29 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A standalone replica reads its rows directly: a change is acknowledged after it was applied,
  * so a later query sees it. In a group, a leader first confirms that it still leads, and a follower
- * that it has caught up with the leader ({@link FollowerReads}). Threads: safe for any number.
+ * that it has caught up with the leader ({@link FollowerReads}).
+ *
+ * <p>A command passes the {@link FreeSpaceGuard} and the {@link FeatureLevelGate}, and the {@link
+ * CommandBatcher} packs it into an entry. A leader proposes that entry to its own {@link
+ * RaftReplica}, and any other replica sends it to the leader.
+ *
+ * <p>The {@link ReplicaRole} is fixed when the replica is opened. These states change:
+ *
+ * <ul>
+ *   <li><b>Trusted.</b> This is the usual state, in which the other replicas may count on this one.
+ *   <li><b>Reverted.</b> The {@link RevertGuard} has found that the replica lacks entries that it
+ *       once had. That ends when it has caught up.
+ *   <li><b>Untrusted.</b> The replica was opened for a resync, or {@linkplain #markDamaged found
+ *       damaged}. That lasts until its owner closes it and opens a new one. In this state and the
+ *       previous one, a follower passes its queries to the leader, and the replica does not report
+ *       itself as healthy, so no other replica deletes its own files in reliance on it.
+ *   <li><b>Refusing.</b> The process is stopping, and the index has no leader. Its own requests
+ *       {@linkplain #refuseRequests fail at once}, but the replica still follows and votes.
+ *   <li><b>Closed.</b> The queued commands were completed, the rows flushed, and the folder
+ *       unlocked.
+ * </ul>
+ *
+ * <p>Threads: safe for any number.
  */
 public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   private static final Logger LOG = LoggerFactory.getLogger(RaftIndex.class);

@@ -84,8 +84,61 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A replica in Ratis. That of the root partition has the Ratis server, in which those of data
- * partitions run too. Threads: safe.
+ * Runs one replica of one partition in Apache Ratis. This class configures Ratis, proposes entries,
+ * answers other processes and decides when the log is shortened. It treats entries as bytes: {@link
+ * RaftIndex} above it knows commands and queries, and {@link RatisStateMachine} below it applies
+ * them.
+ *
+ * <p>A process has one Ratis server. The replica of the root partition creates it in {@link #start}
+ * and closes it, and those of data partitions join it with {@link #startBeside}.
+ *
+ * <h2>States</h2>
+ *
+ * Ratis keeps the state, and this class observes it and triggers some of its changes.
+ *
+ * <ul>
+ *   <li><b>Joining.</b> A new replica starts with an empty group, and receives the log once {@link
+ *       IndexVoters} has asked the leader to add it. It then becomes a follower.
+ *   <li><b>Follower.</b> It appends the leader's entries, and becomes a candidate if no leader is
+ *       heard for an election timeout. It does not wait for that timeout if the leader hands over
+ *       to it, if {@link Succession} finds the leader impaired, or if it is to be the first leader
+ *       of a new partition ({@link #standFirst}).
+ *   <li><b>Candidate.</b> After a timeout it asks for pre-votes first, so that a replica that was
+ *       cut off cannot depose a working leader. It leads if a majority elects it, and otherwise
+ *       follows again.
+ *   <li><b>Leader.</b> Only once it has applied all that was committed before is {@link #isLeader}
+ *       true, and it takes the entries of other processes. It follows again if it learns of a later
+ *       term, loses its majority, or {@linkplain #handOver hands over}. A standalone replica elects
+ *       itself before {@link #start} returns.
+ *   <li><b>Stopped.</b> Either {@link #close} or Ratis has ended it, as Ratis does with a leader
+ *       that was removed ({@link #hasStopped}). This state is final, so the owner must open a new
+ *       replica.
+ * </ul>
+ *
+ * <h2>Requests</h2>
+ *
+ * The votes, appends and snapshots of other replicas are served from {@link #startGuard} on,
+ * through the corrections in {@link ninebark.metadata.ratis}. The same port serves these further
+ * kinds:
+ *
+ * <ul>
+ *   <li>{@code ENTRY} proposes an entry. Only the leader accepts it, and a retry joins the attempt
+ *       that still waits.
+ *   <li>{@code TERM} returns the term, for a {@link LeaderCheck}. With a body, it is a probe of
+ *       health or a comparison of logs.
+ *   <li>{@code SETTINGS} returns the newest change in the root partition's {@link SettingsLog}.
+ *   <li>{@code FORWARD} passes a request on to the leader, for a client that cannot reach it.
+ *   <li>{@code QUERY}, {@code LOOKUPS} and {@code INVITATION} have handlers that {@link RaftIndex}
+ *       sets with {@link #serve}.
+ * </ul>
+ *
+ * <h2>The log</h2>
+ *
+ * An entry is appended, committed, applied to the rows in memory, flushed with the rows, and at
+ * last purged. Until the flush, the log holds its only durable copy on this replica. {@link
+ * #snapshotIfDue} starts the last two steps, with at most one such flush at a time.
+ *
+ * <p>Threads: safe.
  */
 final class RaftReplica implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftReplica.class);

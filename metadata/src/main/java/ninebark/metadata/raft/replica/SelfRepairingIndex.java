@@ -47,6 +47,20 @@ import org.slf4j.LoggerFactory;
  * is found at the start, by {@link #inspect}, or when an entry cannot be applied. The other
  * replicas keep working, and callers here wait for a moment.
  *
+ * <p>A voter passes through these states in a circle:
+ *
+ * <ol>
+ *   <li>{@code HEALTHY} ends when two inspections in a row find damage, or when the group has
+ *       continued without entries that this replica has committed.
+ *   <li>{@code DAMAGED} lasts until a majority is healthy without this replica. Then the resync is
+ *       recorded in the folder, and the replica is opened again without its rows and log. These are
+ *       deleted, unless they have entries that the others lack ({@link KeptReplicas}).
+ *   <li>{@code EMPTIED} forces an election, because the leader still believes that this replica has
+ *       its entries. A start that finds damage or a recorded resync begins here.
+ *   <li>{@code RESYNCING} lasts until the replica has applied all that is committed. Then the
+ *       record is removed, and the replica is opened again as a healthy voter.
+ * </ol>
+ *
  * <p>A damaged standalone replica does not start; its message contains the steps for the operator.
  * Threads: safe for any number. Invariant: files are deleted only while a majority of the group has
  * all committed entries without this replica.

@@ -64,6 +64,20 @@ import org.apache.ratis.protocol.RaftPeer;
  * merged away, its predecessor owns the key. Any client that finds an unfinished merge completes
  * it, idempotently.
  *
+ * <p>For this process, a data partition is in one of four states:
+ *
+ * <ol>
+ *   <li><b>Unknown.</b> At the start, only the root partition is known.
+ *   <li><b>Known.</b> Its predecessor has named it, and {@link #learn} has connected to it.
+ *   <li><b>Ended.</b> It refuses a request without naming another partition, so it was merged away.
+ *       {@link #finishMerge} hands its rows to its predecessor, and the request is retried.
+ *   <li><b>Forgotten.</b> It gets no new requests. Other threads may still use its connection, so
+ *       only the second {@link #refresh} from now closes that.
+ * </ol>
+ *
+ * <p>The root partition owns the settings of buckets, and the others have copies. So a change of
+ * settings is acknowledged only after all partitions of the bucket have it.
+ *
  * <p>Threads: safe for any number.
  */
 public final class PartitionedIndex implements Index, AutoCloseable {

@@ -61,6 +61,11 @@ import ninebark.storagenode.shard.RocksMemory;
 /**
  * The rows of this replica, which a snapshot from another replica may replace.
  *
+ * <p>The rows are <em>open</em> for queries and for the entries that are applied. While they are
+ * {@linkplain #replace being replaced} by a complete snapshot, queries wait, and once they are
+ * <em>closed</em>, queries fail. A split or a merge changes their {@link #bounds}. A query during
+ * which that happens is evaluated again, because its keys may now belong to another partition.
+ *
  * <pre>
  * rows/            RocksDB
  * rows.part/       a snapshot that is no longer needed; the next start deletes it
