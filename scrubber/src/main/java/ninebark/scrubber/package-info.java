@@ -5,5 +5,8 @@
  * {@code scrub} finds corruption, {@code check} compares index and disks, {@code repair}
  * reconstructs shards, {@code rebalance} moves them between disks, and {@code journal} keeps their
  * progress.
+ *
+ * <p>{@code failover} gives up a disk that stays offline, {@code throttle} lets all this work yield
+ * to clients, and {@code statistics} counts the failures.
  */
 package ninebark.scrubber;

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Links between pages, and the pages that messages name, lead somewhere. */
@@ -25,6 +26,11 @@ class LinksTest {
 
   /** The path of a page, from the root of the source tree or of the installed documentation. */
   private static final Pattern PAGE = Pattern.compile("\\b(?:deploy|bench)/[\\w/-]+\\.md");
+
+  /** The name of a class in Javadoc, without its package. */
+  private static final Pattern CLASS =
+      Pattern.compile(
+          "\\{@(?:code|link|linkplain)[\\s*]+(?:[a-z][a-z\\d]*\\.)*([A-Z]\\w*[a-z]\\w*)");
 
   @Test
   void relative_links_lead_to_files_and_headings() throws IOException {
@@ -54,6 +60,24 @@ class LinksTest {
       }
     }
     assertThat(missing).isEmpty();
+  }
+
+  /** The package comments are the map of the code, and the compiler does not check them. */
+  @Test
+  void classes_that_package_comments_name_exist() throws IOException {
+    var sources =
+        ProjectFiles.endingWith(".java").stream()
+            .map(Path::getFileName)
+            .collect(Collectors.toSet());
+    var named = new ArrayList<String>();
+    for (var comment : ProjectFiles.endingWith("/package-info.java")) {
+      CLASS.matcher(Files.readString(comment)).results().forEach(name -> named.add(name.group(1)));
+    }
+    assertThat(named)
+        .isNotEmpty()
+        .filteredOn(name -> !sources.contains(Path.of(name + ".java")))
+        .as("classes that a package-info.java names, but that do not exist")
+        .isEmpty();
   }
 
   @Test

@@ -1,5 +1,9 @@
 /**
  * Clients of S3 stores, key services and admin listeners, for commands and workers. Start at {@link
  * ninebark.gateway.client.S3Client}.
+ *
+ * <p>{@code S3Provider} sends the requests of backups and remote tiers, and works around the
+ * differences between providers. {@code KeyService} has the root key encrypted by an external
+ * service.
  */
 package ninebark.gateway.client;

@@ -7,5 +7,9 @@
  *
  * <p>Start at {@link ninebark.gateway.http.HttpServer} and {@link
  * ninebark.gateway.http.HttpService}.
+ *
+ * <p>{@code HttpConfig} has the timeouts and the limit of connections, and {@code ClientMemory}
+ * evicts slow clients when memory is short. {@code ServerCertificates} provides the certificates
+ * for HTTPS, and {@code TrustedProxies} finds the address of a client behind a proxy.
  */
 package ninebark.gateway.http;

@@ -5,5 +5,7 @@
  *
  * <p>This package decides what is packed, and when. {@link ninebark.metadata.pack} moves the
  * extents in the index, and {@link ninebark.storagenode.Packs} writes the bytes.
+ *
+ * <p>{@code CompactionPlan} has the share of deleted data at which a pack is rewritten.
  */
 package ninebark.lifecycle.pack;

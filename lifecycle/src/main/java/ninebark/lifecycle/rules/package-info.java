@@ -4,5 +4,8 @@
  * again that the action still applies.
  *
  * <p>Start at {@link ninebark.lifecycle.rules.LifecycleWorker}.
+ *
+ * <p>{@code TransitionWorker} moves versions to another storage class, and {@code AbandonedUploads}
+ * finds and aborts the multipart uploads that clients have left.
  */
 package ninebark.lifecycle.rules;

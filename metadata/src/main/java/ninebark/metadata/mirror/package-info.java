@@ -3,5 +3,7 @@
  * hands them its entries and rows.
  *
  * <p>Start at {@link ninebark.metadata.mirror.IndexMirrors}.
+ *
+ * <p>A cluster with too few replicas keeps such mirrors too, through {@code MemberMirrors}.
  */
 package ninebark.metadata.mirror;

@@ -3,5 +3,19 @@
  * clock, no randomness, no I/O; the same entries in the same order produce the same rows.
  *
  * <p>Knows neither RocksDB nor Ratis. Start at {@link ninebark.metadata.state.IndexStateMachine}.
+ *
+ * <ul>
+ *   <li>{@code KeyspaceState} applies the commands on objects and multipart uploads, with the
+ *       minimum size of a part, and enforces quotas. {@code VersionStack} has the rules of
+ *       versioning, {@code Locks} those of Object Lock, and {@code PreconditionCheck} those of
+ *       conditional writes.
+ *   <li>{@code RootState} applies the commands on buckets and the cluster map, and limits the
+ *       buckets of an account.
+ *   <li>{@code QueryEvaluator} answers queries. {@code ObjectWalk} and {@code VersionWalk} produce
+ *       listings.
+ *   <li>{@code GarbageQueue} counts the references to stripes, {@code ChangeRows} keeps and trims
+ *       the change feeds, and {@code LedgerUpdate} keeps the indexes for background work.
+ *   <li>{@code PartitionState} applies splits, and decides which keys belong here.
+ * </ul>
  */
 package ninebark.metadata.state;

@@ -4,5 +4,8 @@
  * <p>Start at {@link ninebark.scrubber.check.ConsistencyChecker}. {@link
  * ninebark.scrubber.check.RedundancyVerifier} compares the disks of single placement groups, so
  * that their redundancy counts again after a disk was replaced.
+ *
+ * <p>So the check finds both missing shards, which it passes to repair, and orphans: stripes that
+ * no object references, which it erases when they are old enough.
  */
 package ninebark.scrubber.check;

@@ -3,5 +3,8 @@
  * client does.
  *
  * <p>Start at {@link ninebark.scrubber.scrub.ScrubScheduler}.
+ *
+ * <p>{@code ScrubConfig} has the intervals, {@code ScrubRate} the speed, and {@code ParityCheck}
+ * compares the shards of a stripe with each other.
  */
 package ninebark.scrubber.scrub;

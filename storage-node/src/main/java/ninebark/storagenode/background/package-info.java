@@ -1,4 +1,7 @@
 /**
  * Background tasks that run repeatedly or in parallel, and the client traffic that they yield to.
+ *
+ * <p>Start at {@code BackgroundLoop}, which repeats the rounds of every {@code Worker} and retries
+ * a failed one. The workers themselves lie in the modules of their subjects.
  */
 package ninebark.storagenode.background;

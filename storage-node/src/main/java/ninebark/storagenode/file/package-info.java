@@ -3,5 +3,9 @@
  * up, returns wrong data or fails.
  *
  * <p>Knows nothing of shards. Start at {@link ninebark.storagenode.file.DiskFiles}.
+ *
+ * <p>{@code Drives} and {@code BlockDevices} find the physical drives below a folder, and whether
+ * they are flash or hard disks. {@code Shortage} recognizes a lack of space, inodes or file
+ * descriptors, and {@code Reserve} holds space back for that case.
  */
 package ninebark.storagenode.file;

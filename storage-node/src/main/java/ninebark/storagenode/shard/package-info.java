@@ -6,5 +6,17 @@
  * ninebark.storagenode.shard.ShardStore}. The formats are described in {@link
  * ninebark.storagenode.shard.RecordFormat}, {@link ninebark.storagenode.shard.ContainerFormat} and
  * {@link ninebark.storagenode.shard.IdentityFormat}.
+ *
+ * <ul>
+ *   <li>{@code ContainerLog} appends and syncs, and {@code DiskReader} reads and verifies.
+ *   <li>{@code ShardStoreConfig} and {@code Headroom} have the size of containers, and the free
+ *       space at which a disk refuses writes.
+ *   <li>{@code Compaction} frees the space of erased shards, as eagerly as {@code
+ *       CompactionUrgency} says.
+ *   <li>{@code DeviceMonitor} and {@code LocalDisk} decide when a drive is reported as slow,
+ *       stalled or offline. Which drives a gateway avoids is decided in {@code storagenode.stripe},
+ *       and when a disk is given up in {@code scrubber.failover}.
+ *   <li>{@code LocalDisks} finds the disks of a process by their identities.
+ * </ul>
  */
 package ninebark.storagenode.shard;

@@ -4,5 +4,19 @@
  *
  * <p>Knows disks only as {@link ninebark.storagenode.ShardDisk}. Start at {@link
  * ninebark.storagenode.stripe.StripeStore}.
+ *
+ * <ul>
+ *   <li>Writing: {@code ExtentWriter} cuts an object into stripes, or fills an {@code UploadPack}
+ *       if it is large. {@code StripePlacement} chooses the placement group, and {@code
+ *       StripeWrite} compresses ({@code Compressor}), encrypts, encodes and retries.
+ *   <li>Reading: {@code ExtentReader} prefetches, {@code RangeFetch} decides when a slow shard is
+ *       reconstructed instead of awaited, and {@code StripeCache} caches downloads.
+ *   <li>Load: {@code DiskHealth} and {@code Outliers} decide which slow drives and machines a
+ *       gateway avoids. {@code Congestion} decides when the whole store is overloaded, so that
+ *       uploads are refused with SlowDown. {@code StripeConfig} limits the memory.
+ * </ul>
+ *
+ * <p>A node judges its own drives in {@code storagenode.shard}, and the drives of the index are
+ * judged in {@code metadata.raft.health}.
  */
 package ninebark.storagenode.stripe;

@@ -4,5 +4,8 @@
  * lab, assembled from this package's resources, repeats the models in JavaScript.
  *
  * <p>Start at {@link ninebark.deploy.admin.durability.DurabilityCommand}.
+ *
+ * <p>{@code LiveClaims} calculates the nines of a running store, {@code DurabilityMonitor} warns
+ * when a storage class misses its goal, and {@code GoalAdvice} finds the cheapest remedy.
  */
 package ninebark.deploy.admin.durability;

@@ -1,7 +1,8 @@
 /**
- * Explains the redundancy of an object: its stripes, the disks of their shards, and the failures
- * that make it unreadable.
- *
- * <p>Start at {@link ninebark.deploy.admin.explain.ExplainEndpoints}.
+ * The command {@code ninebark explain} and its endpoints. It shows where the shards of an object
+ * lie and which failures would make it unreadable ({@code ObjectExplainer}), why an access or a
+ * login is allowed or denied ({@code AccessEndpoints}), and which recent requests were slow or
+ * refused ({@code RequestEndpoints}). Start at {@link
+ * ninebark.deploy.admin.explain.ExplainCommand}.
  */
 package ninebark.deploy.admin.explain;

@@ -1,5 +1,8 @@
 /**
  * Connects lifecycle rules with modules that do not know each other: the gateway parses them, the
  * lifecycle module applies them, and operators inspect them.
+ *
+ * <p>The commands about storage classes and their costs, re-encoding and abandoned uploads are here
+ * too.
  */
 package ninebark.deploy.admin.lifecycle;

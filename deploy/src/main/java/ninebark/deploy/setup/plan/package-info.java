@@ -3,5 +3,8 @@
  * configuration. The codes are chosen in {@code storagenode.planner}. Starts no process.
  *
  * <p>Start at {@link ninebark.deploy.setup.plan.ClusterPlan}.
+ *
+ * <p>{@code DataFolder} has the layout of the data folder, {@code ListedDisks} decides which
+ * folders become disks, and {@code IndexDrives} chooses the drive for the index.
  */
 package ninebark.deploy.setup.plan;

@@ -1,8 +1,10 @@
 /**
- * Bucket policies: parsing and evaluation. Pure. Elements that cannot be evaluated (roles,
- * services, some condition keys) are refused when a policy is stored, because ignoring them would
- * grant or deny the wrong access.
+ * The policy language of buckets, identities and accounts: parsing and evaluation. Pure. An element
+ * that cannot be evaluated is refused when a policy is stored, because ignoring it would grant or
+ * deny the wrong access.
  *
- * <p>Start at {@link ninebark.gateway.access.policy.Policy}.
+ * <p>Start at {@link ninebark.gateway.access.policy.Policy}. {@code ConditionCompiler} and {@code
+ * Comparison} have the operators of conditions. The condition keys of S3 get their values in {@code
+ * gateway.s3.condition}.
  */
 package ninebark.gateway.access.policy;

@@ -1,7 +1,7 @@
 /**
- * Decides which requests belong in the audit log, and describes them without secrets. It does not
- * know where the log is stored.
- *
- * <p>Start at {@link ninebark.gateway.record.audit.AuditLog}.
+ * The audit log. {@code AuditRules} decides which requests belong in it, and {@code AuditEvent}
+ * describes them without secrets. {@code AuditWriter} and {@code AuditFiles} store the events,
+ * {@code AuditDestination} copies them elsewhere, and {@code AuditVerification} checks a stored
+ * log. Start at {@link ninebark.gateway.record.audit.AuditLog}.
  */
 package ninebark.gateway.record.audit;

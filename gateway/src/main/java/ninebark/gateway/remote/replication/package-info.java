@@ -1,5 +1,18 @@
 /**
  * Replicates buckets, settings and identities to a second site. Start at {@link
  * ninebark.gateway.remote.replication.BucketReplicator}.
+ *
+ * <ul>
+ *   <li>{@code VersionSender} sends the bytes of a version, and {@code CatchUp} slows a backlog
+ *       down while clients are busy.
+ *   <li>{@code SiteVerifier} decides when the sites are compared, {@code RangeRepair} repairs what
+ *       differs, and {@code SiteStatus} reports it.
+ *   <li>{@code SettingsReplication} and {@code IdentityReplication} send the settings of buckets,
+ *       and the users.
+ * </ul>
+ *
+ * <p>Order and retries come from {@code gateway.events.feed}. The receiving side is {@code
+ * VersionReceiver} in {@code gateway.s3.operation}. The replicas of the index have nothing to do
+ * with this package, and are in {@code metadata.raft}.
  */
 package ninebark.gateway.remote.replication;

@@ -1,8 +1,8 @@
 /**
  * Handlers of the S3 operations, in plain blocking code. Their requests are already authenticated
  * and authorized. An operation has a class of its own; GET, PUT and DELETE of one sub-resource
- * share a class. What several operations need is in {@code gateway.parameter} and {@code
- * gateway.backend}.
+ * share a class. What several operations need is in {@code gateway.s3.parameter} and {@code
+ * gateway.s3.backend}.
  *
  * <p>Start at {@link ninebark.gateway.s3.operation.PutObject}.
  *
@@ -22,8 +22,8 @@
  *
  * <ol>
  *   <li>{@code S3Operation}: rows for its PUT, GET and DELETE, if there are none yet;
- *   <li>a class in {@code gateway.document} with the schema, the parser and a {@code KIND}, such as
- *       {@link ninebark.gateway.protocol.document.PublicAccessBlock};
+ *   <li>a class in {@code gateway.protocol.document} with the schema, the parser and a {@code
+ *       KIND}, such as {@link ninebark.gateway.protocol.document.PublicAccessBlock};
  *   <li>{@code Operations}: a case for each of GET, PUT and DELETE, with {@code settings.get},
  *       {@code put} and {@code delete}. The index stores the document;
  *   <li>the code that applies the setting, which reads it with {@link

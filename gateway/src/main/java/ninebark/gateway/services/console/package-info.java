@@ -5,5 +5,8 @@
  *
  * <p>Start at {@link ninebark.gateway.services.console.Console}. The page itself lies in the
  * resources of this package; its {@code README.md} says how to add one.
+ *
+ * <p>{@code ConsoleLogin} and {@code ProviderLogin} log a person in, and {@code FailedLogins}
+ * limits the attempts.
  */
 package ninebark.gateway.services.console;

@@ -2,5 +2,9 @@
  * The protocols of IAM, STS and Organizations, which manage identities.
  *
  * <p>Start at {@link ninebark.gateway.services.iam.IamApi}.
+ *
+ * <p>{@code SessionActions} issues temporary credentials and limits their duration, {@code
+ * IdentityActions} manages users, groups and roles, and {@code RequiredAccess} says which right
+ * each call needs. The identities themselves are kept in {@code gateway.access.identities}.
  */
 package ninebark.gateway.services.iam;

@@ -4,5 +4,8 @@
  *
  * <p>The package translates. It has no state of its own: users, policies, keys and quotas are those
  * of IAM and of the index.
+ *
+ * <p>MinIO's environment variables are in {@code deploy.setup.minio}, and its deviations from S3 in
+ * {@code MinioCompatibility} and {@code MinioSpelling}.
  */
 package ninebark.gateway.services.minio;

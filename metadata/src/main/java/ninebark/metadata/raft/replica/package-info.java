@@ -9,5 +9,8 @@
  * PartitionReplica} carry out the splits, merges and moves that {@link ninebark.metadata.partition}
  * has decided. {@code RecoveredReplica} and {@code SurvivingReplica} prepare the first replica
  * after a recovery.
+ *
+ * <p>The election timeouts, and the rule for when rows are flushed and the log is shortened, are in
+ * {@code RaftReplica}.
  */
 package ninebark.metadata.raft.replica;
