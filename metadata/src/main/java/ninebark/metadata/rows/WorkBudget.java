@@ -1,5 +1,7 @@
 package ninebark.metadata.rows;
 
+import java.util.function.BooleanSupplier;
+
 /**
  * The work that one log entry or one query may do, counted in rows and bytes as they are read and
  * changed. The rows do the counting, so no command or query can leave it out.
@@ -31,7 +33,7 @@ public final class WorkBudget {
   public static final int LARGE_ROW_BYTES = 1 << 10;
 
   /** Counts nothing, so any number of threads may use it. */
-  public static final WorkBudget UNLIMITED = new WorkBudget(false);
+  public static final WorkBudget UNLIMITED = new WorkBudget(() -> false);
 
   /** A command or query has reached the hard limit. */
   public static final class ExceededException extends RuntimeException {
@@ -42,28 +44,35 @@ public final class WorkBudget {
     }
   }
 
-  private final boolean isCounted;
+  private final BooleanSupplier isEnforced;
   private boolean hasHardLimit = true;
   private long rowCount;
   private long lookupCount;
   private long bytes;
 
-  private WorkBudget(boolean isCounted) {
-    this.isCounted = isCounted;
+  private WorkBudget(BooleanSupplier isEnforced) {
+    this.isEnforced = isEnforced;
   }
 
-  /** Returns the same rows with a new budget, unless they have a budget already. */
-  public static Rows limit(Rows rows) {
-    return rows.budget().isCounted ? rows : new BudgetedRows(rows, new WorkBudget(true));
+  /**
+   * Returns the same rows with a new budget, unless they have a budget already.
+   *
+   * @param isEnforced is asked only when it matters, which spares ordinary entries a lookup
+   */
+  public static Rows limit(Rows rows, BooleanSupplier isEnforced) {
+    return rows.budget().equals(UNLIMITED)
+        ? new BudgetedRows(rows, new WorkBudget(isEnforced))
+        : rows;
   }
 
   /** Returns false for a log entry below {@link #LEVEL}, which must act as in release 0.3.0. */
-  public boolean isCounted() {
-    return isCounted;
+  public boolean isEnforced() {
+    return isEnforced.getAsBoolean();
   }
 
   public boolean isSpent() {
-    return rowCount >= STEP_ROWS || bytes >= STEP_BYTES || lookupCount >= MAX_ROWS / 2;
+    return (rowCount >= STEP_ROWS || bytes >= STEP_BYTES || lookupCount >= MAX_ROWS / 2)
+        && isEnforced();
   }
 
   /** Lets work go on whose failure would do more harm than any delay. */
@@ -81,13 +90,15 @@ public final class WorkBudget {
   }
 
   private void count(int rows, int lookups, int moreBytes) {
-    if (!isCounted) {
+    if (equals(UNLIMITED)) {
       return;
     }
     rowCount += rows;
     lookupCount += lookups;
     bytes += moreBytes;
-    if (hasHardLimit && (Math.max(rowCount, lookupCount) > MAX_ROWS || bytes > MAX_BYTES)) {
+    if (hasHardLimit
+        && (Math.max(rowCount, lookupCount) > MAX_ROWS || bytes > MAX_BYTES)
+        && isEnforced()) {
       throw new ExceededException(
           "one step of the index has used %d rows with %d bytes, expected at most %d rows with %d bytes"
               .formatted(Math.max(rowCount, lookupCount), bytes, MAX_ROWS, MAX_BYTES));

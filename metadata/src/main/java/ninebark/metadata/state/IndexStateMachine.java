@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import ninebark.metadata.Command;
 import ninebark.metadata.FailedCommands;
@@ -42,12 +43,14 @@ public final class IndexStateMachine {
   private final Entry entry;
   private final Envelope envelope;
   private final byte[] repliesKey;
+  private final BooleanSupplier hasBudget;
 
   /** The last batch whose replies the submitter had acknowledged; empty for a new submitter. */
   private final Optional<Long> acknowledged;
 
   private IndexStateMachine(Entry entry, Rows before) {
     this.entry = entry;
+    hasBudget = () -> RootState.featureLevelOf(before) >= WorkBudget.LEVEL;
     envelope = entry.envelope();
     repliesKey = RowKeys.replies(envelope.submitter(), envelope.sequence());
     var key = RowKeys.submitter(envelope.submitter());
@@ -102,17 +105,13 @@ public final class IndexStateMachine {
 
   /** Applies all commands in one batch, which writes the rows that they share only once. */
   private Outcome applyTogether(Rows before) {
-    var batch = new Batch(new Draft(withBudget(before)), envelope.stamp());
+    var batch = new Batch(new Draft(WorkBudget.limit(before, hasBudget)), envelope.stamp());
     var replies = new ArrayList<Reply>(entry.commands().size());
     for (var command : entry.commands()) {
       replies.add(hasEnded(batch.rows(), replies) ? new Reply.Deferred() : apply(command, batch));
     }
     cleanUp(batch);
     return new Outcome.Evaluated(replies, finish(batch, replies).over(before), List.of());
-  }
-
-  private static Rows withBudget(Rows rows) {
-    return RootState.featureLevelOf(rows) >= WorkBudget.LEVEL ? WorkBudget.limit(rows) : rows;
   }
 
   private static boolean hasEnded(Rows rows, List<Reply> replies) {
@@ -122,7 +121,7 @@ public final class IndexStateMachine {
   /** Applies each command in a batch of its own, and discards the batches that fail. */
   private Outcome applySeparately(Rows before) {
     var draft = new Draft(before);
-    var budgeted = withBudget(draft);
+    var budgeted = WorkBudget.limit(draft, hasBudget);
     var failures = new ArrayList<Failure>();
     var replies = new ArrayList<Reply>();
     for (var command : entry.commands()) {
@@ -143,7 +142,14 @@ public final class IndexStateMachine {
           cleanUp(batch);
           return new Reply.Done();
         };
-    var _ = attempt("clean-up", cleanUp, replies.size(), withBudget(draft), draft, failures);
+    var _ =
+        attempt(
+            "clean-up",
+            cleanUp,
+            replies.size(),
+            WorkBudget.limit(draft, hasBudget),
+            draft,
+            failures);
     draft.add(finish(new Batch(new Draft(draft), envelope.stamp()), replies));
     return new Outcome.Evaluated(replies, draft, failures);
   }

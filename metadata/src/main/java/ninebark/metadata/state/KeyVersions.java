@@ -127,7 +127,7 @@ final class KeyVersions {
     }
     int count = 0;
     int markerCount = 0;
-    long rowsLeft = rows.budget().isCounted() ? WorkBudget.STEP_ROWS : Long.MAX_VALUE;
+    long rowsLeft = rows.budget().isEnforced() ? WorkBudget.STEP_ROWS : Long.MAX_VALUE;
     var ends = new TreeSet<>(markerRunEnds);
     try (var walk = rows.scan(Family.VERSIONS, key, RowKeys.version(key, version.number()))) {
       for (; walk.isValid() && count < limit && rowsLeft > 0; rowsLeft--) {

@@ -79,7 +79,7 @@ public record QueryEvaluator(Rows rows) {
   /** The result has the type that the query declares. */
   @SuppressWarnings("unchecked")
   public <R> R evaluate(Query<R> query) {
-    return (R) new QueryEvaluator(WorkBudget.limit(rows)).evaluateUntyped(query);
+    return (R) new QueryEvaluator(WorkBudget.limit(rows, () -> true)).evaluateUntyped(query);
   }
 
   private Object evaluateUntyped(Query<?> query) {

@@ -63,7 +63,7 @@ final class UploadParts {
   }
 
   private void summarize(PartInfo part, byte[] row) {
-    if (row.length >= WorkBudget.LARGE_ROW_BYTES && rows.budget().isCounted()) {
+    if (row.length >= WorkBudget.LARGE_ROW_BYTES && rows.budget().isEnforced()) {
       var key = RowKeys.partSummary(content, part.number());
       var summary =
           new PartRow(

@@ -410,10 +410,9 @@ class VersionCostTest {
 
     var inline = submit(put("second", new Content.Inline(new byte[9])));
 
-    // The submitter, its replies, the state, the bucket, two counters, the object itself, the
-    // feature level; and for the ledger its progress, the previous row of the object, and the
-    // total of the class.
-    assertThat(inline.touched()).isEqualTo(11);
+    // The submitter, its replies, the state, the bucket, two counters, the object itself; and for
+    // the ledger its progress, the previous row of the object, and the total of the class.
+    assertThat(inline.touched()).isEqualTo(10);
     // The object, its bytes, two counters, the total of the class, the state, the submitter, and
     // its old and new replies.
     assertThat(inline.written()).isEqualTo(9);
