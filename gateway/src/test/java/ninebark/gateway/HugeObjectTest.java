@@ -10,11 +10,13 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
@@ -52,6 +54,9 @@ class HugeObjectTest {
   /** The extents that the index has returned for objects without parts. */
   private final List<WeakReference<Extent>> returned = new CopyOnWriteArrayList<>();
 
+  /** The next lookup of this offset finds no part, as after a transition and its grace time. */
+  private final AtomicLong movedOffset = new AtomicLong(Long.MAX_VALUE);
+
   private TestStore store;
   private Gateway observed;
   private S3Client s3;
@@ -65,7 +70,12 @@ class HugeObjectTest {
     }
 
     @Override
+    @SuppressWarnings("unchecked")
     public <R> R query(Query<R> query) throws IOException {
+      if (query instanceof Query.ReadSlice read
+          && movedOffset.compareAndSet(read.offset(), Long.MAX_VALUE)) {
+        return (R) Optional.empty();
+      }
       R result = index().query(query);
       var response =
           QueryResponseFormat.encode(query, new QueryResponseFormat.Response.Success<>(result));
@@ -168,6 +178,20 @@ class HugeObjectTest {
       assertThat(Arrays.copyOfRange(bytes, at, at + STRIPE_BYTES)).isEqualTo(stripe);
     }
     assertThat(largestResponseBytes.get()).isBetween(1, 2_000);
+  }
+
+  @Test
+  void a_download_looks_its_version_up_again_if_its_next_slice_is_gone() throws IOException {
+    var object = new HugeObject(bucket, new ObjectKey("moved"), 1);
+    object.upload(store.index, _ -> largest);
+    var _ = object.complete(store.index);
+    movedOffset.set(2 * STRIPE_BYTES);
+
+    // The SDK does not retry a response that is read as a stream.
+    try (var body = s3.getObject(r -> r.bucket(BUCKET).key("moved").range("bytes=0-59999"))) {
+      assertThat(body.readAllBytes()).hasSize(3 * STRIPE_BYTES).endsWith(stripe);
+    }
+    assertThat(movedOffset).hasValue(Long.MAX_VALUE);
   }
 
   @Test
