@@ -14,6 +14,17 @@ public record Report(String name, String text) {
   /** Begins the names of reports that only save a worker from repeating some of its work. */
   public static final String PROGRESS = "progress/";
 
+  /** Begins the names of the scrubber's reports, which describe the disks and not the objects. */
+  public static final String SCRUB = "scrub/";
+
+  /** The name of the report with the last finished consistency check. */
+  public static final String CHECK_RESULT = "consistency-check-result";
+
+  /** Returns true if a change of this report is not worth a new snapshot of the index. */
+  public boolean isHousekeeping() {
+    return name.startsWith(PROGRESS) || name.startsWith(SCRUB) || name.equals(CHECK_RESULT);
+  }
+
   /** Returns the digest by which {@link Command.ChangeReports} recognizes unchanged reports. */
   public static String digest(List<Report> reports) {
     var all = new StringBuilder();

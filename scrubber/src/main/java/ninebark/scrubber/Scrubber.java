@@ -3,21 +3,22 @@ package ninebark.scrubber;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.Reports;
 import ninebark.scrubber.check.ConsistencyChecker;
 import ninebark.scrubber.check.RedundancyVerifier;
-import ninebark.scrubber.journal.Journal;
-import ninebark.scrubber.journal.JournalRecord;
+import ninebark.scrubber.journal.LegacyJournal;
+import ninebark.scrubber.journal.PendingDamage;
 import ninebark.scrubber.repair.MissingShardReports;
 import ninebark.scrubber.repair.RepairConfig;
 import ninebark.scrubber.repair.Repairer;
@@ -25,6 +26,7 @@ import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.scrubber.scrub.ScrubControl;
 import ninebark.scrubber.scrub.ScrubScheduler;
 import ninebark.scrubber.scrub.ScrubbedStore;
+import ninebark.scrubber.scrub.SharedScrubState;
 import ninebark.scrubber.statistics.StatisticsCollector;
 import ninebark.scrubber.throttle.ClientLoad;
 import ninebark.storagenode.DamageListener;
@@ -34,16 +36,18 @@ import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.background.Worker;
-import ninebark.storagenode.file.DiskFiles;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.Folders;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Opens and closes scrubbing, the consistency check, repair, and the journal that keeps their
- * state.
+ * Opens and closes scrubbing, the consistency check and repair, which keep their state in the
+ * index.
  *
  * <p>Threads: the public methods are safe for any.
  */
 public record Scrubber(
-    Journal journal,
     Repairer repair,
     ScrubScheduler scrub,
     ConsistencyChecker check,
@@ -52,17 +56,22 @@ public record Scrubber(
     StatisticsCollector statistics,
     ClientLoad load)
     implements Worker.Owner, DamageListener, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
+
+  /** Longest time for which a stop waits for the index, which may have lost its majority. */
+  private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(5);
+
   /**
-   * Loads the state that the journal kept; nothing runs before {@link #start}.
+   * Loads the state from the index; nothing runs before {@link #start}.
    *
-   * @param files the folder of the journal
+   * @param legacyJournal the folder in which release 0.3.0 may have left its journal
    * @param clientBytes returns how many bytes clients have transferred; background work yields
    *     while it grows
    * @param isBackgroundLeader true while this process scrubs and checks consistency; every process
    *     repairs what is reported to it
    */
   public static Scrubber open(
-      DiskFiles files,
+      Optional<Path> legacyJournal,
       ScrubbedStore store,
       RepairConfig repairConfig,
       ScrubConfig scrubConfig,
@@ -73,12 +82,9 @@ public record Scrubber(
       throws IOException {
     var map = store.map();
     var load = new ClientLoad(ScrubConfig.BUSY_BYTES_PER_SECOND, clientBytes, System::nanoTime);
-    var journalContent = new JournalContent();
-    var opened = Journal.open(files, map.get().cluster(), journalContent);
     Function<DiskId, Optional<ShardDisk>> reachable = store.disks()::disk;
 
     var referenceState = new StripeReferenceLookup(store.index());
-    Repairer.JournalWriter journal = opened.journal()::append;
     var repair =
         new Repairer(
             map,
@@ -88,12 +94,12 @@ public record Scrubber(
             load::isBusy,
             repairConfig,
             clock,
-            journal,
-            opened.memory().losses().values(),
             meters);
-    var control = new ScrubControl(clock, isBackgroundLeader, opened.memory().pausedUntil());
-    var scrub =
-        new ScrubScheduler(scrubConfig, store, load, control, clock, opened, repair, meters);
+    var damage = new PendingDamage(store.index(), repair::damage);
+    var missing = new MissingShardReports(map, repair::losses, damage, referenceState);
+    legacyJournal.ifPresent(folder -> importJournal(folder, store, repair, missing));
+    var control = new ScrubControl(clock, isBackgroundLeader);
+    var scrub = new ScrubScheduler(scrubConfig, store, load, control, clock, repair, meters);
     var check =
         new ConsistencyChecker(
             scrubConfig,
@@ -105,36 +111,47 @@ public record Scrubber(
             control,
             load::isBusy,
             clock,
-            journal,
-            opened.memory(),
             meters);
     var statistics =
         new StatisticsCollector(
             map,
             store.disks()::status,
-            check::storedShardCount,
+            store.index(),
+            isBackgroundLeader,
             repairConfig.grace(),
             clock,
-            journal,
-            opened.memory(),
-            () -> readings(scrub, repair));
+            () -> readings(scrub, repair, check));
     countIncompleteGroups(map, meters);
-    journalContent.parts =
-        List.of(() -> lossRecords(repair), scrub::records, check::records, statistics::records);
     var verifier =
-        new RedundancyVerifier(map, reachable, referenceState, repair, isBackgroundLeader, clock);
-    var missing = new MissingShardReports(map, repair::losses, referenceState);
-    return new Scrubber(
-        opened.journal(), repair, scrub, check, verifier, missing, statistics, load);
+        new RedundancyVerifier(
+            map, reachable, referenceState, repair, damage, isBackgroundLeader, clock);
+    return new Scrubber(repair, scrub, check, verifier, missing, statistics, load);
   }
 
-  private static List<JournalRecord.Lost> lossRecords(Repairer repair) {
-    return repair.losses().stream().map(JournalRecord.Lost::new).toList();
+  /** Moves the content of a {@link LegacyJournal} into the index. Each step may be repeated. */
+  private static void importJournal(
+      Path folder, ScrubbedStore store, Repairer repair, MissingShardReports missing) {
+    var file = folder.resolve("journal");
+    if (!Files.exists(file)) {
+      return;
+    }
+    try {
+      var journal = new LegacyJournal(Files.readAllBytes(file), store.map().get().cluster());
+      // The journal does not say which of these shards are only missing.
+      journal.losses().forEach(repair::reportDamage);
+      missing.renew();
+      new SharedScrubState(store.index()).importProgress(journal.scrubs());
+      Reports.update(store.index(), journal::mergeHistory);
+      Folders.delete(folder);
+    } catch (IOException failure) {
+      LOG.warn("{} was not moved into the index; the next start tries again", file, failure);
+    }
   }
 
-  private static StatisticsCollector.Readings readings(ScrubScheduler scrub, Repairer repair) {
+  private static StatisticsCollector.Readings readings(
+      ScrubScheduler scrub, Repairer repair, ConsistencyChecker check) {
     return new StatisticsCollector.Readings(
-        scrub.damageCount(), repair.totals(), repair.rebuilds());
+        scrub.damageCount(), repair.totals(), repair.rebuilds(), check.status().finished());
   }
 
   private static void countIncompleteGroups(CurrentClusterMap map, MeterRegistry meters) {
@@ -145,18 +162,6 @@ public record Scrubber(
                 live.get().groups().stream().filter(group -> !group.missing().isEmpty()).count())
         .description("Placement groups that may lack shards, until their repair is verified")
         .register(meters);
-  }
-
-  /** Collects everything that a rewritten journal must keep. */
-  private static final class JournalContent implements Supplier<Collection<JournalRecord>> {
-    volatile List<Supplier<Collection<? extends JournalRecord>>> parts = List.of();
-
-    @Override
-    public Collection<JournalRecord> get() {
-      List<JournalRecord> records = new ArrayList<>();
-      parts.forEach(part -> records.addAll(part.get()));
-      return records;
-    }
   }
 
   public void start() {
@@ -170,7 +175,7 @@ public record Scrubber(
 
   @Override
   public void found(Extent extent, int shard, DiskId disk, Finding finding) {
-    repair.report(new ShardKey(extent.group(), extent.stripe(), shard));
+    repair.report(new ShardKey(extent.group(), extent.stripe(), shard), finding);
   }
 
   @Override
@@ -190,13 +195,34 @@ public record Scrubber(
   }
 
   @Override
-  public void close() throws IOException {
+  public void close() {
     statistics.close();
     missingShards.close();
     verifier.close();
     check.close();
     scrub.close();
     repair.close();
-    journal.close();
+    var saving = Thread.ofVirtual().name("scrub-save").start(this::save);
+    try {
+      if (!saving.join(SAVE_TIMEOUT)) {
+        LOG.warn("the index does not respond, so the latest progress of scrubbing is not saved");
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void save() {
+    try {
+      // The damage comes first, because the scrub does not return to the shards that it has passed.
+      if (!repair.damage().isEmpty()) {
+        missingShards.renew();
+      }
+      scrub.saveProgress();
+      check.saveProgress();
+      statistics.save();
+    } catch (IOException failure) {
+      LOG.warn("the latest progress of scrubbing was not saved: {}", Failures.describe(failure));
+    }
   }
 }

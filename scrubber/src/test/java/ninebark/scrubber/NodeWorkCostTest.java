@@ -26,7 +26,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.IndexInspector;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.check.RedundancyVerifier;
-import ninebark.scrubber.journal.Journal;
+import ninebark.scrubber.journal.PendingDamage;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.repair.RepairConfig;
 import ninebark.scrubber.repair.Repairer;
@@ -35,7 +35,6 @@ import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.scrubber.scrub.ScrubControl;
 import ninebark.scrubber.scrub.ScrubScheduler;
 import ninebark.scrubber.scrub.ScrubbedStore;
-import ninebark.scrubber.scrub.SharedScrubState;
 import ninebark.scrubber.throttle.ClientLoad;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
@@ -45,7 +44,6 @@ import ninebark.storagenode.Disks;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.file.DeviceClass;
-import ninebark.storagenode.file.SimulatedFiles;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.Relocation;
@@ -164,12 +162,10 @@ class NodeWorkCostTest {
                 new RemoteHardDisks(nodes),
                 tasks,
                 index,
-                () -> new IndexInspector.Inspection(0, List.of()),
-                Optional.of(new SharedScrubState(index))),
+                () -> new IndexInspector.Inspection(0, List.of())),
             new ClientLoad(1, () -> 0, System::nanoTime),
-            new ScrubControl(clock, () -> leads, Optional.empty()),
+            new ScrubControl(clock, () -> leads),
             clock,
-            Journal.open(new SimulatedFiles(random), map.cluster(), List::of),
             new ReportedLosses(_ -> {}),
             new SimpleMeterRegistry());
     scrubs.begin();
@@ -183,12 +179,15 @@ class NodeWorkCostTest {
     var nodes = filled(nodeCount, drivesPerNode);
     var index = new MemoryIndex(clock);
     var left = new AtomicInteger(nodeCount * drivesPerNode);
-    try (var _ = scrubs(nodes, untilLeaseIsLost(nodes, DiskTask.Verify.class, left), index, true)) {
+    var first = scrubs(nodes, untilLeaseIsLost(nodes, DiskTask.Verify.class, left), index, true);
+    try (first) {
       Waiting.await(TIMEOUT, () -> left.get() < 0);
     }
+    first.saveProgress();
     List<Instant> ages;
     try (var next = scrubs(nodes, nodes, index, true)) {
       Waiting.await(TIMEOUT, () -> next.status().disks().stream().allMatch(disk -> disk.done()));
+      next.saveProgress();
       ages = next.status().disks().stream().map(disk -> disk.oldestUnverified()).toList();
     }
     long shardCount = (long) nodes.cluster.stripes.size() * SCHEME.n();
@@ -242,11 +241,16 @@ class NodeWorkCostTest {
                 // A whole node is gone, which must not look like a fault of the network.
                 new RepairConfig(Duration.ZERO, 100, 4, 50, RepairConfig.DEFAULT.internal()),
                 clock,
-                _ -> {},
-                List.of(),
                 new SimpleMeterRegistry());
         var verifier =
-            new RedundancyVerifier(map, nodes::ofLeader, referenced, repair, () -> true, clock)) {
+            new RedundancyVerifier(
+                map,
+                nodes::ofLeader,
+                referenced,
+                repair,
+                new PendingDamage(new MemoryIndex(clock), List::of),
+                () -> true,
+                clock)) {
       repair.start();
       verifier.start();
       Waiting.await(TIMEOUT, isDone::getAsBoolean);

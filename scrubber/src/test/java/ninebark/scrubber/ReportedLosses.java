@@ -26,6 +26,11 @@ public record ReportedLosses(
   }
 
   @Override
+  public void reportDamage(StripeLoss loss) {
+    report(loss);
+  }
+
+  @Override
   public boolean hasRoom() {
     return true;
   }

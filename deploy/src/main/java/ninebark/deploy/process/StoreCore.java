@@ -18,8 +18,6 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.RootKeys;
-import ninebark.storagenode.file.DiskFiles;
-import ninebark.storagenode.file.RealDiskFiles;
 import ninebark.storagenode.stripe.StripeClock;
 import ninebark.storagenode.task.DiskTasks;
 
@@ -48,9 +46,9 @@ public record StoreCore(
    * The parts of their machine that the workers need.
    *
    * @param isInCluster true if other processes share the disks and the background work
-   * @param indexFolder lies on the same device as the journal
+   * @param indexFolder the folder whose device the workers need when they stop
    * @param indexCopy the folder in which a snapshot is prepared
-   * @param journal the files of the scrubber
+   * @param legacyJournal the folder in which release 0.3.0 kept the state of the scrubber
    * @param inspector scrubs what the machine stores besides shards
    * @param onMap receives the cluster map regularly, to connect to new storage nodes
    */
@@ -59,7 +57,7 @@ public record StoreCore(
       Optional<SelfRepairingIndex> replica,
       Path indexFolder,
       Path indexCopy,
-      DiskFiles journal,
+      Optional<Path> legacyJournal,
       IndexInspector inspector,
       Consumer<ClusterMap> onMap) {}
 
@@ -82,7 +80,7 @@ public record StoreCore(
             data.backend.replica(),
             data.folder.index(),
             data.folder.indexCopy(),
-            new RealDiskFiles(data.folder.scrubber()),
+            Optional.of(data.folder.legacyJournal()),
             new DataFolderScrub(data),
             map -> data.cluster().ifPresent(cluster -> cluster.follow(map))));
   }

@@ -40,7 +40,6 @@ import ninebark.scrubber.failover.DiskFailover;
 import ninebark.scrubber.rebalance.Rebalancer;
 import ninebark.scrubber.rebalance.StripeRebalancer;
 import ninebark.scrubber.scrub.ScrubbedStore;
-import ninebark.scrubber.scrub.SharedScrubState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.stripe.StripeCache;
@@ -250,16 +249,8 @@ final class StoreWorkers {
 
   private Scrubber scrubber() throws IOException {
     return Scrubber.open(
-        host.journal(),
-        new ScrubbedStore(
-            core.map(),
-            core.disks(),
-            core.tasks(),
-            core.index(),
-            host.inspector(),
-            host.isInCluster()
-                ? Optional.of(new SharedScrubState(core.index()))
-                : Optional.empty()),
+        host.legacyJournal(),
+        new ScrubbedStore(core.map(), core.disks(), core.tasks(), core.index(), host.inspector()),
         config.repair(),
         // Drives can only sleep between passes, so these should be short.
         config.disk().sleep() ? config.scrub().atFullSpeed() : config.scrub(),
@@ -287,7 +278,7 @@ final class StoreWorkers {
         core.disks()::disk,
         core.tasks(),
         this::areDisksNeeded,
-        loss -> scrubber.repair().report(loss),
+        scrubber.repair()::reportDamage,
         isBackgroundLeader,
         clock,
         config.rebalance(),
@@ -302,7 +293,7 @@ final class StoreWorkers {
         core.index(),
         stripes,
         this::areDisksNeeded,
-        loss -> scrubber.repair().report(loss),
+        scrubber.repair()::reportDamage,
         isBackgroundLeader,
         core.creationTimes(),
         config.rebalance(),

@@ -27,9 +27,13 @@ import ninebark.deploy.membership.FirstMember;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.membership.Membership;
 import ninebark.deploy.membership.MembershipFile;
+import ninebark.deploy.process.StoreParts;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.metadata.Query;
+import ninebark.metadata.Reports;
+import ninebark.scrubber.journal.FailureHistory;
+import ninebark.scrubber.journal.FailureStatistics;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
@@ -44,6 +48,9 @@ import software.amazon.awssdk.services.s3.S3Client;
 @Tag("gate")
 class EqualMachinesTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
+
+  /** The damage that the first machine has seen before the others join. */
+  private static final long DAMAGE_COUNT = 1_000;
 
   @TempDir Path folder;
   private TestMachines machines;
@@ -70,6 +77,11 @@ class EqualMachinesTest {
     }
     assertThat(machines.pages("a").page("/health/redundant").statusCode()).isEqualTo(503);
 
+    var failures = new FailureStatistics(Instant.EPOCH, 0, 0, 0, 0, DAMAGE_COUNT, 0, 0, 0);
+    Reports.update(
+        new StoreParts(machines.store("a")).index(),
+        new FailureHistory(failures, Map.of(), Map.of())::write);
+
     machines.joinSecond();
     assertThat(findings("b"))
         .contains("the store stops while either of them is down", "must be recovered");
@@ -77,6 +89,8 @@ class EqualMachinesTest {
 
     machines.join("c", machines.invite("b"));
     awaitRedundancy("c");
+    Waiting.awaitAsserted(
+        TIMEOUT, () -> assertThat(List.of(nines("b"), nines("c"))).containsOnly(nines("a")));
     var first = Membership.read(folder.resolve("a")).orElseThrow().self().name();
     Waiting.await(
         TIMEOUT,
@@ -95,6 +109,21 @@ class EqualMachinesTest {
       assertThat(s3.getObjectAsBytes(r -> r.bucket("kept").key("before")).asByteArray())
           .isEqualTo(body);
     }
+    for (var name : List.of("b", "c", "d")) {
+      assertThat(machines.pages(name).json("/durability/live").at("/measured/damageCount").asLong())
+          .as("the history of the replaced machine, at %s", name)
+          .isEqualTo(DAMAGE_COUNT);
+    }
+  }
+
+  private String nines(String name) throws IOException {
+    return "%.3f"
+        .formatted(
+            machines
+                .pages(name)
+                .json("/durability/live")
+                .requiredAt("/classes/0/nines")
+                .asDouble());
   }
 
   /** The second machine serves HTTPS, and the first is interrupted while it becomes a member. */

@@ -71,7 +71,6 @@ class DamageMatrixTest {
       RAFT_SEGMENT        right         right         right          right    -        right
       RAFT_META           right         right         right          right    right    right
       RAFT_CONFIGURATION  right         right         right          right    right    right
-      SCRUBBER_JOURNAL    right         right         right          right    right    right
       """;
 
   /** The outcome of a damage. */
@@ -120,8 +119,7 @@ class DamageMatrixTest {
     INDEX_OPTIONS("index/rows/OPTIONS-*"),
     RAFT_SEGMENT("index/log/*/current/log_*"),
     RAFT_META("index/log/*/current/raft-meta"),
-    RAFT_CONFIGURATION("index/log/*/current/raft-meta.conf"),
-    SCRUBBER_JOURNAL("scrubber/journal");
+    RAFT_CONFIGURATION("index/log/*/current/raft-meta.conf");
 
     final String glob;
 

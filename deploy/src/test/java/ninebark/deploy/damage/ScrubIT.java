@@ -17,7 +17,6 @@ import java.util.SplittableRandom;
 import ninebark.deploy.TopCommands;
 import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.Bodies;
-import ninebark.deploy.fixture.StoreProcess;
 import ninebark.deploy.fixture.TestStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,14 +36,12 @@ class ScrubIT {
   @TempDir Path folder;
   private final Map<String, byte[]> objects = new LinkedHashMap<>();
 
-  private StoreProcess.Options options(String scrub) throws IOException {
+  private static String options(String scrub) {
     return options(scrub, "");
   }
 
-  private StoreProcess.Options options(String scrub, String more) throws IOException {
-    var file = folder.resolve("scrub.yaml");
-    Files.writeString(file, "scrub: {" + scrub + "}\ngarbage-collection: {grace: 0 s}\n" + more);
-    return StoreProcess.Options.PLAIN.with("--config", file.toString());
+  private static String options(String scrub, String more) {
+    return "scrub: {" + scrub + "}\ngarbage-collection: {grace: 0 s}\n" + more;
   }
 
   private void fill(S3Client s3, int from, int to) {
@@ -79,7 +76,7 @@ class ScrubIT {
     System.out.println("replay with -Dninebark.seed=" + seed);
     var random = new SplittableRandom(seed);
     var data = folder.resolve("data");
-    try (var store = StoreProcess.start(data, options("start-delay: 0 s"));
+    try (var store = TestStore.start(data, options("start-delay: 0 s"));
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket("kept"));
       fill(s3, 0, 30);
@@ -88,12 +85,11 @@ class ScrubIT {
         s3.deleteObject(r -> r.bucket("kept").key(key));
         objects.remove(key);
       }
-      Await.await(TIMEOUT, () -> store.metric("ninebark_gc_garbage_stripes_total") >= 4);
-      assertThat(store.stop()).isZero();
+      Await.await(TIMEOUT, () -> store.pages().metric("ninebark_gc_garbage_stripes_total") >= 4);
     }
     // Full disks take no repaired shards, so the scrub reaches all damage before it is repaired.
     try (var store =
-            StoreProcess.start(
+            TestStore.start(
                 data, options("start-delay: 0 s", "disk: {reserve-bytes: 1024 TiB}\n"));
         var s3 = store.client()) {
       var flipped = new LinkedHashMap<Place, Integer>();
@@ -114,15 +110,18 @@ class ScrubIT {
       int passes = startPass(store);
       readAll(s3);
       awaitPass(store, passes);
-      assertThat(store.metric("ninebark_scrub_damaged_total"))
+      assertThat(store.pages().metric("ninebark_scrub_damaged_total"))
           .describedAs("flipped " + flipped)
           .isGreaterThanOrEqualTo(total - 1.0);
-      assertThat(store.metric("ninebark_repair_shards_total")).isZero();
-      assertThat(store.stop()).isZero();
+      assertThat(store.pages().metric("ninebark_repair_shards_total")).isZero();
     }
-    try (var store = StoreProcess.start(data, options("start-delay: 0 s"));
+    try (var store = TestStore.start(data, options("start-delay: 0 s"));
         var s3 = store.client()) {
-      awaitRepaired(store);
+      // No pass is due, so only the index knows of the damage.
+      awaitOk(store);
+      assertThat(store.pages().metric("ninebark_repair_shards_total")).isPositive();
+      readAll(s3);
+      assertThat(store.pages().metric("ninebark_shards_damaged_total")).isZero();
       // What a record left where it was damaged is garbage now; the next pass repairs the chain.
       for (int i = 0; i < 2; i++) {
         awaitPass(store, startPass(store));
@@ -132,25 +131,22 @@ class ScrubIT {
         assertThat(disk.get("damaged").asInt()).describedAs(disk.toString()).isZero();
       }
       readAll(s3);
-      assertThat(store.stop()).isZero();
     }
-    try (var store = StoreProcess.start(data, StoreProcess.Options.PLAIN);
+    try (var store = TestStore.start(data, "");
         var s3 = store.client()) {
       readAll(s3);
-      assertThat(store.metric("ninebark_shards_damaged_total")).isZero();
-      assertThat(store.metric("ninebark_shards_missing_total")).isZero();
-      assertThat(store.stop()).isZero();
+      assertThat(store.pages().metric("ninebark_shards_damaged_total")).isZero();
+      assertThat(store.pages().metric("ninebark_shards_missing_total")).isZero();
     }
   }
 
   @Test
   void a_disk_that_comes_back_empty_is_filled_again() throws Exception {
     var data = folder.resolve("data");
-    try (var store = StoreProcess.start(data, options("", TestStore.STRIPES_ONLY));
+    try (var store = TestStore.start(data, options("", TestStore.STRIPES_ONLY));
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket("kept"));
       fill(s3, 0, 40);
-      assertThat(store.stop()).isZero();
     }
     var disks = children(data.resolve("disks/az-2"));
     // One lost its files but not its identity; the other is a new disk that an operator offers.
@@ -161,11 +157,11 @@ class ScrubIT {
     Files.writeString(disks.get(1).resolve("ADOPT"), "");
     // A consistency check would report the same shards as the rebuild. If its report came just
     // after a repair, that shard would be read once more, so the count would depend on timing.
-    try (var store = StoreProcess.start(data, options("start-delay: 1 d"));
+    try (var store = TestStore.start(data, options("start-delay: 1 d"));
         var s3 = store.client()) {
       long began = System.nanoTime();
-      Await.await(TIMEOUT, () -> store.metric("ninebark_repair_shards_total") > 0);
-      Await.await(TIMEOUT, () -> store.page("/status").body().contains("OK: everything works"));
+      Await.await(TIMEOUT, () -> store.pages().metric("ninebark_repair_shards_total") > 0);
+      awaitOk(store);
       awaitRepaired(store);
       double seconds = (System.nanoTime() - began) / 1e9;
       var repair = status(store).get("repair");
@@ -176,11 +172,10 @@ class ScrubIT {
           repair.get("repairedShards").asLong(), written / (1 << 20), seconds, read / written);
       assertThat(written).isGreaterThan(4 << 20);
       assertThat(read / written).isLessThanOrEqualTo(6.0);
-      assertThat(store.metric("ninebark_repair_unverified_total"))
+      assertThat(store.pages().metric("ninebark_repair_unverified_total"))
           .describedAs("two of a stripe were lost at most")
           .isLessThan(repair.get("repairedShards").asDouble());
       readAll(s3);
-      assertThat(store.stop()).isZero();
     }
     // All else may be gone but what the stripes need: the two disks do their part.
     var aside = folder.resolve("aside");
@@ -188,20 +183,18 @@ class ScrubIT {
     for (int i = 2; i < 4; i++) {
       Files.move(disks.get(i), aside.resolve("disk-" + i));
     }
-    try (var store = StoreProcess.start(data, StoreProcess.Options.PLAIN);
+    try (var store = TestStore.start(data, "");
         var s3 = store.client()) {
       readAll(s3);
-      assertThat(store.stop()).isZero();
     }
   }
 
   @Test
   void a_write_that_was_acknowledged_without_a_shard_ends_whole() throws Exception {
     var data = folder.resolve("data");
-    try (var store = StoreProcess.start(data, StoreProcess.Options.PLAIN);
+    try (var store = TestStore.start(data, "");
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket("kept"));
-      assertThat(store.stop()).isZero();
     }
     var disks = children(data.resolve("disks/az-1"));
     var aside = folder.resolve("aside");
@@ -214,58 +207,56 @@ class ScrubIT {
         var s3 = store.client()) {
       fill(s3, 0, 20);
       assertThat(store.metric("ninebark_stripes_degraded_total")).isPositive();
-      assertThat(status(store).get("repair").get("waitingByRemainingRedundancy").isEmpty())
+      assertThat(store.json("/scrub").get("repair").get("waitingByRemainingRedundancy").isEmpty())
           .isFalse();
-      assertThat(status(store).get("repair").get("offlineDisks").asInt()).isEqualTo(3);
+      assertThat(store.json("/scrub").get("repair").get("offlineDisks").asInt()).isEqualTo(3);
       store.kill();
     }
     for (int i = 1; i < 4; i++) {
       Files.move(aside.resolve("disk-" + i), disks.get(i));
     }
-    try (var store = StoreProcess.start(data, options("start-delay: 1 d"));
+    try (var store = TestStore.start(data, options("start-delay: 1 d"));
         var s3 = store.client()) {
-      awaitRepaired(store);
-      // Losses that the killed process had not saved yet are found by comparing the disks.
-      Await.await(TIMEOUT, () -> store.page("/status").body().contains("OK: everything works"));
-      assertThat(store.metric("ninebark_repair_shards_total")).isPositive();
+      // The queue has ended with the process, so its stripes are found by comparing the disks.
+      awaitOk(store);
+      assertThat(store.pages().metric("ninebark_repair_shards_total")).isPositive();
       readAll(s3);
-      assertThat(store.metric("ninebark_shards_missing_total")).isZero();
-      assertThat(store.stop()).isZero();
+      assertThat(store.pages().metric("ninebark_shards_missing_total")).isZero();
     }
-    try (var store = StoreProcess.start(data, options("start-delay: 0 s"))) {
-      Await.await(TIMEOUT, () -> store.metric("ninebark_check_passes_total") >= 1);
-      assertThat(store.metric("ninebark_check_missing_shards_total")).isZero();
-      assertThat(store.stop()).isZero();
+    try (var store = TestStore.start(data, options("start-delay: 0 s"))) {
+      Await.await(TIMEOUT, () -> store.pages().metric("ninebark_check_passes_total") >= 1);
+      assertThat(store.pages().metric("ninebark_check_missing_shards_total")).isZero();
     }
   }
 
   @Test
   void the_command_pauses_resumes_and_tells() throws Exception {
-    try (var store = StoreProcess.start(folder.resolve("data"), StoreProcess.Options.PLAIN)) {
-      var admin = store.admin().getAuthority();
+    try (var store = TestStore.start(folder.resolve("data"), TestStore.FEW_DISKS)) {
+      var admin = store.admin();
       assertThat(TopCommands.run("disk", "scrub", "status", "--admin", admin)).isZero();
       assertThat(TopCommands.run("disk", "scrub", "pause", "--admin", admin)).isZero();
-      assertThat(status(store).has("pausedUntil")).isTrue();
+    }
+    try (var store = TestStore.start(folder.resolve("data"), TestStore.FEW_DISKS)) {
+      var admin = store.admin();
+      assertThat(status(store).has("pausedUntil")).as("after a restart").isTrue();
       assertThat(TopCommands.run("disk", "scrub", "resume", "--admin", admin, "--json")).isZero();
       assertThat(status(store).has("pausedUntil")).isFalse();
       assertThat(TopCommands.run("disk", "scrub", "start", "--admin", "127.0.0.1:1")).isEqualTo(1);
       assertThat(TopCommands.run("disk", "scrub", "dance")).isEqualTo(2);
-      assertThat(store.stop()).isZero();
     }
   }
 
   /** Asks for a pass; the passes that all disks must have reached and ended. */
-  private static int startPass(StoreProcess store) throws Exception {
+  private static int startPass(TestStore store) throws Exception {
     int most = 0;
     for (var disk : status(store).get("disks")) {
       most = Math.max(most, disk.get("pass").asInt());
     }
-    assertThat(TopCommands.run("disk", "scrub", "start", "--admin", store.admin().getAuthority()))
-        .isZero();
+    assertThat(TopCommands.run("disk", "scrub", "start", "--admin", store.admin())).isZero();
     return most + 1;
   }
 
-  private static void awaitPass(StoreProcess store, int pass) throws Exception {
+  private static void awaitPass(TestStore store, int pass) throws Exception {
     Await.await(
         TIMEOUT,
         () -> {
@@ -278,13 +269,18 @@ class ScrubIT {
         });
   }
 
-  private static void awaitRepaired(StoreProcess store) throws Exception {
+  private static void awaitOk(TestStore store) throws Exception {
+    Await.await(
+        TIMEOUT, () -> store.pages().page("/status").body().contains("OK: everything works"));
+  }
+
+  private static void awaitRepaired(TestStore store) throws Exception {
     Await.await(
         TIMEOUT, () -> status(store).get("repair").get("waitingByRemainingRedundancy").isEmpty());
   }
 
-  private static JsonNode status(StoreProcess store) {
-    return store.json("/scrub");
+  private static JsonNode status(TestStore store) throws IOException {
+    return store.pages().json("/scrub");
   }
 
   /** Flips one bit at such a place of a container; false if it has none. */

@@ -43,8 +43,6 @@ public final class AgedStore {
         Folders.delete(disk.resolve("index-mirror"));
       }
     }
-    // The journal knows only the passes over the empty store.
-    Folders.delete(data.resolve("scrubber"));
     return AgedIndex.fill(index, bucket, map -> stripes(map, config, size), inlineCount);
   }
 

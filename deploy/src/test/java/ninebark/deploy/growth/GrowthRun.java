@@ -40,6 +40,7 @@ import ninebark.metadata.fixture.ComputedRows;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.recovery.IndexRecovery;
+import ninebark.storagenode.DamageListener;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.Extent;
@@ -413,7 +414,7 @@ public final class GrowthRun implements Callable<Findings> {
         "repair",
         Situation.CHANGES,
         () -> {
-          lost.forEach(repair::report);
+          lost.forEach(key -> repair.report(key, DamageListener.Finding.MISSING));
           Waiting.await(TIMEOUT, () -> repair.status().repairedShardCount() == lost.size());
         });
   }

@@ -84,7 +84,6 @@ import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.failure.ConfigException;
-import ninebark.storagenode.file.DiskFiles;
 import ninebark.storagenode.fixture.Changed;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.ShardVerification;
@@ -141,7 +140,6 @@ public final class SimulatedGateway {
    * The simulated replacements for folders, Ratis and the protocols between members.
    *
    * @param index connects to the index with the clock of the process
-   * @param journal the folder of the scrubber's journal
    * @param removed the names of former members
    */
   public record Surroundings(
@@ -149,7 +147,6 @@ public final class SimulatedGateway {
       Timekeeper.Peers peers,
       Disks disks,
       DiskTasks onNodes,
-      DiskFiles journal,
       Set<String> removed) {}
 
   private final Index index;
@@ -250,7 +247,7 @@ public final class SimulatedGateway {
             Optional.empty(),
             Path.of(""),
             Path.of(""),
-            around.journal,
+            Optional.empty(),
             () -> new IndexInspector.Inspection(0, List.of()),
             _ -> {}));
   }

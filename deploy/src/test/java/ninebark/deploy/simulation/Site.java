@@ -22,7 +22,6 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.failure.ConfigException;
-import ninebark.storagenode.file.SimulatedFiles;
 import ninebark.storagenode.planner.StorePlanner;
 import ninebark.storagenode.shard.SimulatedNodeDisk;
 
@@ -51,15 +50,13 @@ final class Site {
     EQUAL_MACHINES
   }
 
-  /** A host that runs a gateway, and what survives its process. */
+  /** A host that runs a gateway. */
   static final class GatewayHost {
     final Network.Host host;
-    private SimulatedFiles journal;
     private Optional<SimulatedGateway> gateway = Optional.empty();
 
-    private GatewayHost(Network.Host host, Random random) {
+    private GatewayHost(Network.Host host) {
       this.host = host;
-      journal = new SimulatedFiles(random);
     }
 
     /** Returns the gateway; empty until it has started. */
@@ -125,7 +122,7 @@ final class Site {
     cluster = new UUID(1, random.nextLong());
     if (shape == Shape.EQUAL_MACHINES) {
       for (var host : replicas) {
-        gateways.add(new GatewayHost(host, random));
+        gateways.add(new GatewayHost(host));
         for (int disk = 1; disk <= DISKS_OF_EQUAL_MACHINE; disk++) {
           var _ = addDisk(host, "az-" + gateways.size());
         }
@@ -137,7 +134,7 @@ final class Site {
         var _ = addNode();
       }
       for (int number = 1 + random.nextInt(2); number > 0; number--) {
-        gateways.add(new GatewayHost(network.add(prefix + "gateway-" + number), random));
+        gateways.add(new GatewayHost(network.add(prefix + "gateway-" + number)));
       }
     }
     var disks = nodes.stream().map(node -> node.disk().location()).toList();
@@ -251,7 +248,6 @@ final class Site {
                                   task ->
                                       servedTasks.merge(
                                           task.getClass().getSimpleName(), 1, Integer::sum)),
-                              gateway.journal,
                               removed)));
             } catch (IOException indexIsOffline) {
               // A member waits for the index, whose majority may need its replica.
@@ -301,7 +297,6 @@ final class Site {
     for (var gateway : gateways) {
       if (gateway.host == host) {
         gateway.gateway = Optional.empty();
-        gateway.journal = withPower ? gateway.journal.crash() : gateway.journal.kill();
       }
     }
   }

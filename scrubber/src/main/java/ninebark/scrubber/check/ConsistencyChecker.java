@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -21,11 +20,8 @@ import ninebark.scrubber.journal.CheckProgress;
 import ninebark.scrubber.journal.CheckProgress.Position;
 import ninebark.scrubber.journal.CheckTally;
 import ninebark.scrubber.journal.CheckTally.Count;
-import ninebark.scrubber.journal.Journal;
-import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.repair.RepairRequests;
-import ninebark.scrubber.repair.Repairer;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.scrubber.scrub.ScrubControl;
 import ninebark.scrubber.throttle.BackgroundThrottle;
@@ -58,10 +54,9 @@ import org.slf4j.LoggerFactory;
  * each disk is searched only for shards of groups that it does not belong to.
  *
  * <p>A pass begins at an interval, and at once after a start, when a disk returns, when repair
- * requests were dropped, and on request. It continues after a restart. The stripes that it suspects
- * to be lost are only in memory, so it then continues in front of the first of them.
- *
- * <p>A new background leader continues the pass from its {@link SharedProgress}.
+ * requests were dropped, and on request. After a restart or a change of the background leader, it
+ * continues from its {@link SharedProgress}. The stripes that it suspects to be lost are only in
+ * memory, so it then continues in front of the first of them.
  *
  * <p>Threads: a virtual thread of its own; the public methods are safe for any.
  */
@@ -76,8 +71,8 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
 
   private static final Duration TRIM_INTERVAL = Duration.ofSeconds(30);
 
-  /** Time between two writes of the progress; after a crash that much is checked again. */
-  private static final Duration NOTE_INTERVAL = Duration.ofSeconds(10);
+  /** Time between two queries for the result of another gateway's pass. */
+  private static final Duration RESULT_INTERVAL = Duration.ofSeconds(10);
 
   /** Share of the time that a pass works while clients are idle, in percent. */
   private static final int IDLE_SHARE_PERCENT = 30;
@@ -105,8 +100,8 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
    *
    * @param running the pass that runs, empty between two
    * @param finished the last pass that ended
-   * @param lost the first stripes that the last pass found lost; empty if that pass ended before
-   *     this process started
+   * @param lost the first stripes that the last pass found lost; empty if that pass ran in another
+   *     process
    */
   public record Status(
       Optional<CheckProgress> running, Optional<CheckProgress> finished, List<LostStripe> lost) {
@@ -125,7 +120,6 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
   private final ScrubControl control;
   private final BooleanSupplier clientsAreBusy;
   private final InstantSource clock;
-  private final Repairer.JournalWriter journal;
   private final CheckMetrics metrics;
   private final ReferencedStripeCheck referencedStripes;
   private final StoredShardCheck storedShards;
@@ -163,14 +157,10 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
    */
   private volatile Optional<Instant> activeSince = Optional.empty();
 
-  private long notedNanos = System.nanoTime();
   private Set<DiskId> reachable;
   private int startsSeen;
   private long droppedSeen;
 
-  /**
-   * @param memory what the journal kept of earlier passes
-   */
   public ConsistencyChecker(
       ScrubConfig config,
       int pageCount,
@@ -181,9 +171,8 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
       ScrubControl control,
       BooleanSupplier clientsAreBusy,
       InstantSource clock,
-      Repairer.JournalWriter journal,
-      Journal.Memory memory,
-      MeterRegistry meters) {
+      MeterRegistry meters)
+      throws IOException {
     this.config = config;
     this.pageCount = pageCount;
     this.map = map;
@@ -193,7 +182,6 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     this.control = control;
     this.clientsAreBusy = clientsAreBusy;
     this.clock = clock;
-    this.journal = journal;
     var lookup = new ShardLookup(map, disks);
     referencedStripes = new ReferencedStripeCheck(lookup, index, repairs, clock);
     storedShards = new StoredShardCheck(lookup, index, clock);
@@ -201,10 +189,15 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     shared = new SharedProgress(index, clock);
     suspects = new Suspects(pageCount);
     started = clock.instant();
-    progress = memory.check().orElseGet(() -> CheckProgress.first(started));
-    finished = memory.check().filter(CheckProgress::isDone).or(memory::finishedCheck);
-    // The pass that a restart continues began before the disks could change.
-    isRequested = memory.check().isPresent();
+    finished = shared.newResult();
+    progress = finished.orElseGet(() -> CheckProgress.first(started));
+    // The disks may have changed while this process was stopped.
+    isRequested = finished.isPresent();
+    if (control.isBackgroundLeader()) {
+      // However old the pass is, or a server that is switched off each night might never finish
+      // one.
+      shared.takeOver(Instant.EPOCH).ifPresent(this::continueFrom);
+    }
     reachable = reachable();
     metrics = new CheckMetrics(this, meters);
     loop = new BackgroundLoop("consistency check", Cost.PER_PASS, POLL_INTERVAL, this::runOnce);
@@ -238,16 +231,6 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     return new Status(current.isDone() ? Optional.empty() : Optional.of(current), finished, lost);
   }
 
-  /** Returns everything that a rewritten journal must keep. */
-  public List<JournalRecord> records() {
-    List<JournalRecord> records = new ArrayList<>();
-    finished.ifPresent(last -> records.add(new JournalRecord.Checked(last)));
-    if (!finished.equals(Optional.of(progress))) {
-      records.add(new JournalRecord.Checked(progressToSave()));
-    }
-    return records;
-  }
-
   /** A pass that continued behind its suspects would end with the result that nothing is lost. */
   private CheckProgress progressToSave() {
     var current = progress;
@@ -274,9 +257,9 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     var now = clock.instant();
     boolean isDue = isRequested || hasPassed(config.checkInterval(), progress.began());
     boolean isActive = !control.isSuspended() && hasPassed(config.startDelay(), started);
-    exchangeResult();
+    exchangeResult(isActive);
     if (isActive && activeSince.isEmpty()) {
-      shared.takeOver(config.checkInterval()).ifPresent(this::continueFrom);
+      shared.takeOver(now.minus(config.checkInterval())).ifPresent(this::continueFrom);
     }
     activeSince = isActive ? activeSince.or(() -> Optional.of(now)) : Optional.empty();
     if (!isActive || (progress.isDone() && !isDue) || !repairs.hasRoom()) {
@@ -284,10 +267,6 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     }
     long began = System.nanoTime();
     step();
-    if (System.nanoTime() - notedNanos > NOTE_INTERVAL.toNanos()) {
-      note();
-    }
-    shared.update(progressToSave());
     if (isWaitingForTrim) {
       return TRIM_INTERVAL;
     }
@@ -305,27 +284,18 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
    * Saves the result of this process's last pass, or takes that of another leader. Otherwise a
    * former leader would report a loss for ever, and the other gateways would never report it.
    */
-  private void exchangeResult() throws IOException {
+  private void exchangeResult(boolean isActive) throws IOException {
     if (isResultUnsaved) {
       isResultUnsaved = !shared.saveResult(finished.orElseThrow());
-    } else if (activeSince.isEmpty() && nextResultQuery.left().isZero()) {
-      nextResultQuery = Deadline.after(NOTE_INTERVAL);
-      var newer =
-          shared
-              .result()
-              .filter(theirs -> finished.stream().allMatch(own -> isSuperseded(own, theirs)));
+    } else if (!isActive && nextResultQuery.left().isZero()) {
+      nextResultQuery = Deadline.after(RESULT_INTERVAL);
+      var newer = shared.newResult();
       if (newer.isPresent()) {
         finished = newer;
         lost = List.of();
+        replaceProgress(newer.get());
       }
     }
-  }
-
-  /** A result from a clock that was ahead must not hide the losses of the following years. */
-  private boolean isSuperseded(CheckProgress own, CheckProgress theirs) {
-    return own.began().isBefore(theirs.began())
-        || (StoreTime.isInFuture(own.began(), clock.instant())
-            && own.tally().get(Count.LOST_STRIPES) != theirs.tally().get(Count.LOST_STRIPES));
   }
 
   /**
@@ -334,8 +304,12 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
    */
   private void continueFrom(CheckProgress theirs) {
     int pass = Math.max(theirs.pass(), progress.pass() + (progress.isDone() ? 1 : 0));
-    progress =
-        new CheckProgress(pass, theirs.began(), theirs.ended(), theirs.position(), theirs.tally());
+    replaceProgress(
+        new CheckProgress(pass, theirs.began(), theirs.ended(), theirs.position(), theirs.tally()));
+  }
+
+  private void replaceProgress(CheckProgress theirs) {
+    progress = theirs;
     suspects = new Suspects(pageCount);
     beforeSuspects = Optional.empty();
     walk = Optional.empty();
@@ -383,7 +357,6 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
       progress = progress.next(clock.instant());
       suspects = new Suspects(pageCount);
       shared.noteBeginning();
-      note();
     }
     var tally = new CheckTally();
     switch (progress.position()) {
@@ -400,6 +373,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
         }
       }
     }
+    shared.update(progressToSave());
   }
 
   private void advance(Position next, CheckTally tally) {
@@ -515,20 +489,17 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     }
     var tally = new CheckTally().add(Count.LOST_STRIPES, lostCount);
     progress = progress.advance(new Position.AtEnd(), tally).end(clock.instant());
-    isResultUnsaved = true;
+    isResultUnsaved = !shared.saveResult(progress);
     finished = Optional.of(progress);
     beforeSuspects = Optional.empty();
     metrics.passes.increment();
     LOG.info("consistency check {} ended: {}", progress.pass(), progress.tally());
-    note();
   }
 
-  private void note() {
-    notedNanos = System.nanoTime();
-    try {
-      journal.append(List.of(new JournalRecord.Checked(progressToSave())));
-    } catch (IOException failure) {
-      LOG.warn("the progress of the consistency check was not saved: {}", failure.toString());
+  /** Saves the progress if this process leads. The worker must have stopped. */
+  public void saveProgress() {
+    if (control.isBackgroundLeader() && !progress.isDone()) {
+      shared.saveProgress();
     }
   }
 
@@ -537,10 +508,8 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     return List.of(loop);
   }
 
-  /** Stops and saves the progress. */
   @Override
   public void close() {
     loop.close();
-    note();
   }
 }

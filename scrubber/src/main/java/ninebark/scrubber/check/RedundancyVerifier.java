@@ -22,8 +22,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.scrubber.journal.PendingDamage;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.repair.MissingShardReports;
@@ -52,7 +54,8 @@ import org.slf4j.LoggerFactory;
  * lacks some.
  *
  * <p>It merges the shard lists of the group's disks, which include stripes of any age and uploads
- * in progress. It has missing shards repaired and waits for that. Only then does the map count the
+ * in progress. It has missing shards repaired and waits for that. Lists do not show damage, so it
+ * does the same for the {@link PendingDamage} of the group. Only then does the map count the
  * position again. The group with the least redundancy comes first.
  *
  * <p>While some of a group's disks do not respond, the positions of the others are verified. That
@@ -95,6 +98,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final Function<StripeKey, StripeReferenceState> referenceState;
   private final RepairRequests repairs;
+  private final PendingDamage damage;
   private final BooleanSupplier isBackgroundLeader;
   private final InstantSource clock;
   private final LongSupplier nanos;
@@ -112,7 +116,15 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
 
   /** A group to verify, as it is in this map. */
   private record Candidate(
-      ClusterMap map, PlacementGroup group, ShardSet positions, Set<Gap> expired) {}
+      ClusterMap map, PlacementGroup group, ShardSet positions, Set<Gap> expired) {
+    /** Returns the positions without those of failed disks, whose shards are given up. */
+    ShardSet needed() {
+      return ShardSet.of(
+          positions.stream()
+              .filter(shard -> !map.failed().contains(group.disks().get(shard)))
+              .toArray());
+    }
+  }
 
   private record Gap(GroupId group, ShardSet shards) {}
 
@@ -128,9 +140,10 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
       Function<DiskId, Optional<ShardDisk>> disks,
       Function<StripeKey, StripeReferenceState> referenceState,
       RepairRequests repairs,
+      PendingDamage damage,
       BooleanSupplier isBackgroundLeader,
       InstantSource clock) {
-    this(map, disks, referenceState, repairs, isBackgroundLeader, clock, System::nanoTime);
+    this(map, disks, referenceState, repairs, damage, isBackgroundLeader, clock, System::nanoTime);
   }
 
   /**
@@ -141,6 +154,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
       Function<DiskId, Optional<ShardDisk>> disks,
       Function<StripeKey, StripeReferenceState> referenceState,
       RepairRequests repairs,
+      PendingDamage damage,
       BooleanSupplier isBackgroundLeader,
       InstantSource clock,
       LongSupplier nanos) {
@@ -149,6 +163,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
     this.disks = disks;
     this.referenceState = referenceState;
     this.repairs = repairs;
+    this.damage = damage;
     this.isBackgroundLeader = isBackgroundLeader;
     this.clock = clock;
     lookup = new ShardLookup(map, disks);
@@ -234,7 +249,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   private void verify(Candidate next) throws IOException, InterruptedException {
     var group = next.group;
     try {
-      if (isComplete(next.map, group, next.positions)) {
+      if (isComplete(group, next.needed()) && isDamageRepaired(next)) {
         map.change(current -> verified(current, group, next.positions, next.expired));
       } else {
         delay(group, RETRY_DELAY);
@@ -353,14 +368,8 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
    * Merges the lists of the disks; returns true if every stripe has its shards at these positions
    * by the end.
    */
-  private boolean isComplete(ClusterMap now, PlacementGroup group, ShardSet positions)
+  private boolean isComplete(PlacementGroup group, ShardSet needed)
       throws IOException, InterruptedException {
-    var needed = positions;
-    for (int shard = 0; shard < group.disks().size(); shard++) {
-      if (now.failed().contains(group.disks().get(shard))) {
-        needed = needed.without(shard);
-      }
-    }
     var walk = lookup.walk(group);
     var open = new ArrayDeque<GroupWalk.Listed>();
     long stripeCount = 0;
@@ -398,11 +407,82 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
       // in progress reports by itself which shards it could not store.
       return false;
     }
+    request(new StripeLoss(seen.stripe(), missing, ShardSet.EMPTY, clock.instant()));
+    return true;
+  }
+
+  private void request(StripeLoss loss) throws InterruptedException {
     while (!repairs.hasRoom()) {
       Thread.sleep(REPAIR_POLL_INTERVAL);
     }
-    repairs.report(new StripeLoss(seen.stripe(), missing, ShardSet.EMPTY, clock.instant()));
+    repairs.report(loss);
+  }
+
+  /**
+   * Has the saved damage of a group repaired, and removes it from the index. A repair reads the
+   * shard first, and usually finds that it is intact by now. Damage whose gap is still reported is
+   * left to a later verification, because that gap stays open.
+   */
+  private boolean isDamageRepaired(Candidate next) throws IOException, InterruptedException {
+    var group = next.group;
+    var stillReported =
+        group.missing().gaps().keySet().stream()
+            .filter(gap -> !next.expired.contains(new Gap(group.id(), gap)))
+            .toList();
+    var due = damage.of(group.id()).outside(stillReported);
+    if (due.isEmpty()) {
+      return true;
+    }
+    var needed = next.needed();
+    if (!areRepaired(
+        due.listed().stream()
+            .flatMap(loss -> loss.without(loss.shards().minus(needed)).stream()))) {
+      return false;
+    }
+    // One position after the other, so that no stripe seems to have lost several shards.
+    for (int shard : due.unlisted().common(needed).stream().toArray()) {
+      var walk = lookup.walk(group);
+      var suspects =
+          Stream.generate(walk::next)
+              .takeWhile(Optional::isPresent)
+              .map(
+                  seen -> StripeLoss.of(seen.orElseThrow().stripe().shard(shard), clock.instant()));
+      if (!areRepaired(suspects) || !walk.responding().contains(shard)) {
+        return false;
+      }
+    }
+    damage.remove(group.id(), due, next.positions);
     return true;
+  }
+
+  /** Requests repairs, and returns true if all of them have succeeded. */
+  private boolean areRepaired(Stream<StripeLoss> losses) throws InterruptedException {
+    long droppedBefore = repairs.droppedCount();
+    var waiting =
+        losses.filter(loss -> !referenceState.apply(loss.stripe()).isUnreferenced()).iterator();
+    var open = new ArrayDeque<StripeLoss>();
+    long ended = nanos.getAsLong();
+    while (waiting.hasNext() || !open.isEmpty()) {
+      if (waiting.hasNext() && open.size() < MAX_REPAIRS) {
+        open.add(waiting.next());
+        request(open.getLast());
+        ended = nanos.getAsLong();
+      } else if (open.removeIf(
+          loss -> repairs.pendingShards(loss.stripe()).common(loss.shards()).isEmpty())) {
+        ended = nanos.getAsLong();
+      } else if (mustAbandon(ended)) {
+        return false;
+      } else {
+        Thread.sleep(REPAIR_POLL_INTERVAL);
+      }
+    }
+    // A stripe that was dropped from a full queue is not pending either.
+    return repairs.droppedCount() == droppedBefore;
+  }
+
+  private boolean mustAbandon(long lastProgressNanos) {
+    return !isBackgroundLeader.getAsBoolean()
+        || nanos.getAsLong() - lastProgressNanos > REPAIR_TIMEOUT.toNanos();
   }
 
   private ShardSet missing(PlacementGroup group, GroupWalk.Listed seen)
@@ -434,8 +514,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
       if (missing.isEmpty()) {
         open.removeFirst();
         ended = nanos.getAsLong();
-      } else if (!isBackgroundLeader.getAsBoolean()
-          || nanos.getAsLong() - ended > REPAIR_TIMEOUT.toNanos()) {
+      } else if (mustAbandon(ended)) {
         LOG.warn(
             "{}: stripe {} still lacks shards, the group is verified again later",
             group.id(),

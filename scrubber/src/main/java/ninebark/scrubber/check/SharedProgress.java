@@ -6,32 +6,27 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 import ninebark.metadata.Index;
-import ninebark.metadata.Query;
 import ninebark.metadata.Report;
 import ninebark.metadata.Reports;
 import ninebark.scrubber.journal.CheckProgress;
-import ninebark.scrubber.journal.CheckTally.Count;
-import ninebark.scrubber.journal.JournalFormat;
-import ninebark.scrubber.journal.JournalRecord;
+import ninebark.scrubber.journal.CheckProgressFormat;
 import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state of the consistency check that gateways share, as two {@link Report}s in the index: the
- * progress of the running pass, from which the next background leader continues, and the result of
- * the last pass that has changed the number of lost stripes. So a store without losses whose passes
- * end within {@link #INTERVAL} writes nothing.
+ * The state of the consistency check, as two {@link Report}s in the index: the progress of the
+ * running pass, from which the next background leader continues, and the last finished pass, which
+ * every gateway reports. Each has the time at which it was saved, a space, and the {@link
+ * CheckProgressFormat}.
  *
  * <p>Threads: one.
  */
 final class SharedProgress {
   private static final Logger LOG = LoggerFactory.getLogger(SharedProgress.class);
-  private static final String NAME = Report.PROGRESS + "consistency-check";
+  private static final String RUNNING = Report.PROGRESS + "consistency-check";
 
-  private static final String RESULT = "consistency-check-result";
-
-  /** Time between two writes; after a change of leader that much is checked again. */
+  /** Time between two writes; after a crash or a change of leader that much is checked again. */
   static final Duration INTERVAL = Duration.ofMinutes(1);
 
   private final Index index;
@@ -40,7 +35,10 @@ final class SharedProgress {
   /** The time at which this process has last begun, continued or saved a pass. */
   private Instant known = Instant.EPOCH;
 
-  private boolean isStored;
+  /** The result as this process has last read or written it. */
+  private String knownResult = "";
+
+  private Optional<CheckProgress> unsaved = Optional.empty();
 
   SharedProgress(Index index, InstantSource clock) {
     this.index = index;
@@ -50,53 +48,54 @@ final class SharedProgress {
   /**
    * Returns the pass that another process has left unfinished, if there is one.
    *
-   * @param maxAge an older report is ignored, such as one in an index that was recovered
+   * @param savedAfter an older report is ignored
    */
-  Optional<CheckProgress> takeOver(Duration maxAge) throws IOException {
-    var reports = index.query(new Query.ListReports(NAME));
-    var before = known;
+  Optional<CheckProgress> takeOver(Instant savedAfter) throws IOException {
+    var running =
+        read(RUNNING)
+            .filter(text -> savedAt(text).isAfter(known) && savedAt(text).isAfter(savedAfter));
     known = clock.instant();
-    isStored = !reports.isEmpty();
-    if (isStored) {
-      var saved = savedAt(reports.getFirst());
-      if (saved.isAfter(before) && saved.isAfter(known.minus(maxAge))) {
-        return progressOf(reports.getFirst());
-      }
-    }
-    return Optional.empty();
+    return running.flatMap(SharedProgress::progressOf);
+  }
+
+  /** Returns the last finished pass, unless this process knows it already. */
+  Optional<CheckProgress> newResult() throws IOException {
+    var result = read(Report.CHECK_RESULT).filter(text -> !text.equals(knownResult));
+    knownResult = result.orElse(knownResult);
+    return result.flatMap(SharedProgress::progressOf);
+  }
+
+  private Optional<String> read(String name) throws IOException {
+    return Reports.compute(index, reports -> reports.get(name));
   }
 
   private String text(CheckProgress progress) {
-    return clock.instant() + " " + JournalFormat.text(new JournalRecord.Checked(progress));
+    return clock.instant() + " " + CheckProgressFormat.encode(progress);
   }
 
-  private static Instant savedAt(Report report) {
-    return Instant.parse(report.text().substring(0, report.text().indexOf(' ')));
+  private static Instant savedAt(String text) {
+    return Instant.parse(text.substring(0, text.indexOf(' ')));
   }
 
-  private static Optional<CheckProgress> progressOf(Report report) {
-    return JournalFormat.ofText(report.text().substring(report.text().indexOf(' ') + 1))
-        .map(record -> ((JournalRecord.Checked) record).progress());
-  }
-
-  /** Returns the last pass that has changed the number of lost stripes, in whichever process. */
-  Optional<CheckProgress> result() throws IOException {
-    return index.query(new Query.ListReports(RESULT)).stream()
-        .findFirst()
-        .flatMap(SharedProgress::progressOf);
+  private static Optional<CheckProgress> progressOf(String text) {
+    return CheckProgressFormat.decode(text.substring(text.indexOf(' ') + 1));
   }
 
   /**
-   * Saves a finished pass if it has found another number of lost stripes than the last.
+   * Saves a finished pass, and removes its progress.
    *
    * @return false if that has failed, which must not stop the next pass
    */
   boolean saveResult(CheckProgress finished) {
+    var text = text(finished);
     try {
-      long before = result().map(last -> last.tally().get(Count.LOST_STRIPES)).orElse(0L);
-      if (finished.tally().get(Count.LOST_STRIPES) != before) {
-        Reports.save(index, RESULT, text(finished));
-      }
+      Reports.update(
+          index,
+          reports -> {
+            reports.put(Report.CHECK_RESULT, text);
+            reports.delete(RUNNING);
+          });
+      knownResult = text;
       return true;
     } catch (IOException failure) {
       LOG.debug("the result of the consistency check was not saved in the index", failure);
@@ -108,19 +107,23 @@ final class SharedProgress {
     known = clock.instant();
   }
 
-  /** Saves a running pass if that is due, and removes a finished pass. */
+  /** Notes the progress of a pass, and saves it if that is due. */
   void update(CheckProgress progress) {
-    var now = clock.instant();
-    if (progress.isDone()
-        ? !isStored
-        : Duration.between(known, now).abs().compareTo(INTERVAL) < 0) {
+    unsaved = progress.isDone() ? Optional.empty() : Optional.of(progress);
+    if (Duration.between(known, clock.instant()).abs().compareTo(INTERVAL) >= 0) {
+      saveProgress();
+    }
+  }
+
+  /** Saves the progress that was noted since the last write, if there is any. */
+  void saveProgress() {
+    if (unsaved.isEmpty()) {
       return;
     }
-    known = now;
-    isStored = true;
+    known = clock.instant();
     try {
-      Reports.save(index, NAME, progress.isDone() ? "" : text(progress));
-      isStored = !progress.isDone();
+      Reports.save(index, RUNNING, text(unsaved.get()));
+      unsaved = Optional.empty();
     } catch (IOException failure) {
       LOG.warn(
           "the progress of the consistency check was not saved in the index: {}",

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
  * <p>Threads: one adds; a tally that others can see does not change any more.
  */
 public final class CheckTally {
-  /** The numbers, in the order in which the journal keeps them. */
+  /** The numbers, in the order in which {@link CheckProgressFormat} stores them. */
   public enum Count {
     REFERENCED_STRIPES("Stripes that the index references"),
     REFERENCED_BYTES("Bytes of objects in referenced stripes"),

@@ -2,6 +2,7 @@ package ninebark.scrubber.journal;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.function.LongBinaryOperator;
 
 /**
  * Failure statistics of a cluster; the durability model would otherwise have to assume them.
@@ -31,17 +32,28 @@ public record FailureStatistics(
     return new FailureStatistics(now, 0, 0, 0, 0, 0, 0, 0, 0);
   }
 
+  /** A billion shards fill {@link #shardMillis} within a year, so each sum stops at its maximum. */
   public FailureStatistics plus(FailureStatistics more) {
+    return combine(more, since, (sum, added) -> sum + Math.min(added, Long.MAX_VALUE - sum));
+  }
+
+  /** Returns the larger of each number, for two observers of the same disks. */
+  FailureStatistics max(FailureStatistics other) {
+    return combine(other, since.isBefore(other.since) ? since : other.since, Math::max);
+  }
+
+  private FailureStatistics combine(
+      FailureStatistics other, Instant beginning, LongBinaryOperator both) {
     return new FailureStatistics(
-        since,
-        diskMillis + more.diskMillis,
-        failedDiskCount + more.failedDiskCount,
-        downMillis + more.downMillis,
-        shardMillis + more.shardMillis,
-        damageCount + more.damageCount,
-        repairCount + more.repairCount,
-        waitMillis + more.waitMillis,
-        repairMillis + more.repairMillis);
+        beginning,
+        both.applyAsLong(diskMillis, other.diskMillis),
+        both.applyAsLong(failedDiskCount, other.failedDiskCount),
+        both.applyAsLong(downMillis, other.downMillis),
+        both.applyAsLong(shardMillis, other.shardMillis),
+        both.applyAsLong(damageCount, other.damageCount),
+        both.applyAsLong(repairCount, other.repairCount),
+        both.applyAsLong(waitMillis, other.waitMillis),
+        both.applyAsLong(repairMillis, other.repairMillis));
   }
 
   /**

@@ -15,7 +15,7 @@ import ninebark.storagenode.StripeId;
  * ends where it began. So the disks of a group are not all at one stripe at once.
  *
  * <p>After the shards, a pass inspects the containers. Its position among them is stored as a key
- * after all shards, so that release 0.1.0 can read it, and inspects the containers again.
+ * after all shards.
  *
  * @param pass the number of the pass, from 1
  * @param ended the end of the pass, empty while it runs

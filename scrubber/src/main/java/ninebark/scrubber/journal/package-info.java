@@ -1,9 +1,9 @@
 /**
- * Keeps the scrubber's state over restarts: stripes that wait for repair, and the progress of
- * scrubbing and of the consistency check.
+ * The scrubber's state and its formats. All of it lies in the index, on a single server as in a
+ * cluster, so that every gateway sees the same state and no machine takes any of it away.
  *
- * <p>Nothing here is the only copy: the consistency check and the next scrub find it again. Start
- * at {@link ninebark.scrubber.journal.Journal}; {@link ninebark.scrubber.journal.JournalFormat}
- * describes its bytes.
+ * <p>{@link ninebark.scrubber.journal.FailureHistory} feeds the nines, and {@link
+ * ninebark.scrubber.journal.PendingDamage} keeps repairs from being forgotten. The packages {@code
+ * scrub} and {@code check} save their own progress.
  */
 package ninebark.scrubber.journal;

@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.scrubber.journal.PendingDamage;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.storagenode.GroupId;
@@ -27,7 +28,9 @@ import ninebark.storagenode.background.Worker;
 
 /**
  * Reports to the index which shards stripes lack, repeatedly while this process has them to repair.
- * So every process counts them, not only the one that repairs them.
+ * So every process counts them, not only the one that repairs them. When the reports of a gap end,
+ * the background leader verifies its group, because this process may have stopped before it had
+ * repaired everything.
  *
  * <p>Threads: safe for any number. One report is sent at a time, and it includes the gaps of all
  * writers that wait for the lock.
@@ -47,6 +50,7 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
   private final CurrentClusterMap map;
   private final Supplier<? extends Collection<StripeLoss>> losses;
   private final Function<StripeKey, StripeReferenceState> referenceState;
+  private final PendingDamage damage;
   private final LongSupplier nanos;
   private final BackgroundLoop loop;
   private final ReentrantLock lock = new ReentrantLock();
@@ -64,8 +68,9 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
   public MissingShardReports(
       CurrentClusterMap map,
       Supplier<? extends Collection<StripeLoss>> losses,
+      PendingDamage damage,
       Function<StripeKey, StripeReferenceState> referenceState) {
-    this(map, losses, referenceState, System::nanoTime);
+    this(map, losses, damage, referenceState, System::nanoTime);
   }
 
   /**
@@ -74,10 +79,12 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
   public MissingShardReports(
       CurrentClusterMap map,
       Supplier<? extends Collection<StripeLoss>> losses,
+      PendingDamage damage,
       Function<StripeKey, StripeReferenceState> referenceState,
       LongSupplier nanos) {
     this.referenceState = referenceState;
     this.map = map;
+    this.damage = damage;
     this.losses = losses;
     this.nanos = nanos;
     loop =
@@ -117,7 +124,12 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
         gaps.add(gap);
       }
     }
-    report(gaps, RENEWAL_INTERVAL);
+    // The damage comes first, because a gap without it could be closed unread.
+    try {
+      damage.save();
+    } finally {
+      report(gaps, RENEWAL_INTERVAL);
+    }
   }
 
   private boolean counts(StripeLoss loss, MissingShards known) {

@@ -7,8 +7,14 @@ import ninebark.scrubber.journal.StripeLoss;
 
 /** Takes stripes that need repair, from all that search for them. Threads: safe. */
 public interface RepairRequests {
-  /** Adds a stripe to the repair queue; does not wait. */
+  /** Adds a stripe with missing shards to the repair queue; does not wait. */
   void report(StripeLoss loss);
+
+  /**
+   * Does the same for shards that their disks still list, which are also saved in the index until
+   * they are repaired.
+   */
+  void reportDamage(StripeLoss loss);
 
   /** Returns true if the repair queue has room; a search for many losses waits until it has. */
   boolean hasRoom();

@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 import ninebark.erasure.ShardSet;
-import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.storagenode.DiskId;
@@ -96,7 +95,7 @@ final class RepairSchedule {
   private final Map<Long, Running> begun = new HashMap<>();
 
   private final Map<DiskId, Integer> uses = new HashMap<>();
-  private final List<JournalRecord> changes = new ArrayList<>();
+
   private Map<DiskId, DiskState> states = Map.of();
   private long epoch;
   private double expectedNanos;
@@ -138,12 +137,7 @@ final class RepairSchedule {
   private boolean offer(RepairQueue.Entry entry) {
     return switch (queue.offer(entry)) {
       case RepairQueue.Offer.Accepted(var dropped) -> {
-        dropped.ifPresent(
-            stripe -> {
-              droppedCount++;
-              changes.add(new JournalRecord.Repaired(stripe));
-            });
-        changes.add(new JournalRecord.Lost(entry.loss()));
+        dropped.ifPresent(_ -> droppedCount++);
         yield true;
       }
       case RepairQueue.Offer.Refused() -> {
@@ -307,7 +301,7 @@ final class RepairSchedule {
         now.nanos(),
         cluster.clientsAreBusy());
     switch (outcome) {
-      case RepairOutcome.Unreferenced() -> forget(plan.loss().stripe());
+      case RepairOutcome.Unreferenced() -> queue.take(plan.loss().stripe());
       case RepairOutcome.Attempted attempted -> ended(repair, attempted, cluster, now);
     }
   }
@@ -329,7 +323,6 @@ final class RepairSchedule {
       open = Optional.of(open.map(found::and).orElse(found));
     }
     if (open.isEmpty()) {
-      changes.add(new JournalRecord.Repaired(stripe));
       return;
     }
     var entry =
@@ -340,11 +333,6 @@ final class RepairSchedule {
     if (outcome.problem().isPresent() && !hasWrongShard) {
       queue.find(stripe).ifPresent(waiting -> retryLater(waiting, now));
     }
-  }
-
-  private void forget(StripeKey stripe) {
-    queue.take(stripe);
-    changes.add(new JournalRecord.Repaired(stripe));
   }
 
   /** Abandons the repairs that take too long, and puts their stripes into the queue again. */
@@ -411,18 +399,7 @@ final class RepairSchedule {
     }
   }
 
-  boolean hasChanges() {
-    return !changes.isEmpty();
-  }
-
-  /** Returns the journal records since the last call, in order. */
-  List<JournalRecord> takeChanges() {
-    var taken = List.copyOf(changes);
-    changes.clear();
-    return taken;
-  }
-
-  /** Returns all current losses, for a rewritten journal. */
+  /** Returns the losses whose repair is waiting or running. */
   List<StripeLoss> losses() {
     List<StripeLoss> all = new ArrayList<>(queue.losses());
     for (var repair : running.values()) {
@@ -431,13 +408,11 @@ final class RepairSchedule {
     return all;
   }
 
-  /** Returns the shards of a stripe whose repair is waiting or running. */
-  ShardSet pendingShards(StripeKey stripe) {
+  /** Returns the loss of a stripe whose repair is waiting or running. */
+  Optional<StripeLoss> pending(StripeKey stripe) {
     return Optional.ofNullable(running.get(stripe))
         .map(RepairSchedule::currentLoss)
-        .or(() -> queue.find(stripe).map(RepairQueue.Entry::loss))
-        .map(StripeLoss::shards)
-        .orElse(ShardSet.EMPTY);
+        .or(() -> queue.find(stripe).map(RepairQueue.Entry::loss));
   }
 
   private static StripeLoss currentLoss(Running repair) {

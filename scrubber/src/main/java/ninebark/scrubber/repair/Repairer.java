@@ -1,12 +1,11 @@
 package ninebark.scrubber.repair;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,11 +21,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import ninebark.erasure.Codecs;
 import ninebark.erasure.ShardSet;
-import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.journal.MeasuredRebuild;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DamageListener;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
@@ -45,12 +44,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Repairs damaged and missing shards from the others of their stripe, on the disk that the cluster
- * map assigns. {@link RepairSchedule} decides, this class acts.
+ * map assigns. {@link RepairSchedule} decides, this class acts. The queue is only in memory; {@link
+ * MissingShardReports} tells the index what another process needs to find its stripes again.
  *
  * <p>Threads: the public methods are safe for any, and reporting waits for no disk. A virtual
- * thread runs the schedule and writes the journal. Each repair has a platform thread: with disks in
- * this process, it decodes for milliseconds, and would block the few carrier threads that requests
- * need. The lock guards the schedule and is never held during I/O.
+ * thread runs the schedule. Each repair has a platform thread: with disks in this process, it
+ * decodes for milliseconds, and would block the few carrier threads that requests need. The lock
+ * guards the schedule and is never held during I/O.
  */
 public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Repairer.class);
@@ -74,19 +74,8 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
 
   private static final Duration CODEC_POLL_INTERVAL = Duration.ofMillis(50);
 
-  /**
-   * Time between two writes of the journal: a sync for each repair would delay the next repairs and
-   * the disks that write shards.
-   */
-  private static final Duration JOURNAL_INTERVAL = Duration.ofMillis(200);
-
   /** Time within which the repair of a reported stripe should begin. */
   private static final Duration ALLOWED_DELAY = Duration.ofDays(1);
-
-  /** Writes records to the journal. A failure loses no data. */
-  public interface JournalWriter {
-    void append(Collection<? extends JournalRecord> records) throws IOException;
-  }
 
   /** Totals of the successful repairs since the start. */
   public record Totals(long repairCount, long waitMillis, long repairMillis) {}
@@ -106,7 +95,6 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final BooleanSupplier clientsAreBusy;
   private final InstantSource clock;
-  private final JournalWriter journal;
   private final StripeRepair repair;
   private final RepairMetrics metrics;
   private final Thread worker;
@@ -115,13 +103,15 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final RepairSchedule schedule;
+
+  /** The stripes of the schedule that may have damaged shards, and not only missing shards. */
+  private final Set<StripeKey> damaged = new LinkedHashSet<>();
+
   private boolean closing;
   private boolean isNotified;
   private long lastRepairNanos = System.nanoTime();
 
-  /** Used by the worker only, like the next three. */
-  private long nextWriteNanos = System.nanoTime();
-
+  /** Used by the worker only, like the next two. */
   private OptionalLong codecWantedNanos = OptionalLong.empty();
 
   private boolean codecWasAwaited;
@@ -171,7 +161,6 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
   /**
    * @param referenceState returns whether the index references a stripe; called before each repair
    * @param clientsAreBusy true while repairs must leave clients a share of the disks
-   * @param losses the losses that the journal kept
    */
   public Repairer(
       Supplier<ClusterMap> map,
@@ -181,21 +170,13 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
       BooleanSupplier clientsAreBusy,
       RepairConfig config,
       InstantSource clock,
-      JournalWriter journal,
-      Collection<StripeLoss> losses,
       MeterRegistry meters) {
     this.map = map;
     this.disks = disks;
     this.clientsAreBusy = clientsAreBusy;
     this.clock = clock;
-    this.journal = journal;
     repair = new StripeRepair(map, disks, tasks, referenceState, ParallelTasks.VIRTUAL);
     schedule = new RepairSchedule(config);
-    for (var loss : losses) {
-      schedule.report(loss, cluster);
-    }
-    // The journal has these records already.
-    schedule.takeChanges();
     metrics = new RepairMetrics(meters, this);
     rounds.reportBacklog(
         () ->
@@ -213,20 +194,40 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
   }
 
   /** Reports a damaged or missing shard; does not wait. */
-  public void report(ShardKey key) {
-    report(StripeLoss.of(key, clock.instant()));
+  public void report(ShardKey key, DamageListener.Finding finding) {
+    report(StripeLoss.of(key, clock.instant()), finding == DamageListener.Finding.DAMAGED);
   }
 
   @Override
   public void report(StripeLoss loss) {
+    report(loss, false);
+  }
+
+  private void report(StripeLoss loss, boolean isDamage) {
     lock.lock();
     try {
-      schedule.report(loss, cluster);
+      if (schedule.report(loss, cluster) && isDamage) {
+        damaged.add(loss.stripe());
+      }
       isNotified = true;
       changed.signal();
     } finally {
       lock.unlock();
     }
+  }
+
+  @Override
+  public void reportDamage(StripeLoss loss) {
+    report(loss, true);
+  }
+
+  /** Returns the stripes with damaged shards that are not repaired yet. */
+  public List<StripeLoss> damage() {
+    return locked(
+        () -> {
+          damaged.removeIf(stripe -> schedule.pending(stripe).isEmpty());
+          return damaged.stream().flatMap(stripe -> schedule.pending(stripe).stream()).toList();
+        });
   }
 
   @Override
@@ -251,7 +252,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
 
   @Override
   public ShardSet pendingShards(StripeKey stripe) {
-    return locked(() -> schedule.pendingShards(stripe));
+    return locked(() -> schedule.pending(stripe)).map(StripeLoss::shards).orElse(ShardSet.EMPTY);
   }
 
   public Status status() {
@@ -320,7 +321,6 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
   private void runOnce() throws InterruptedException {
     boolean waits = awaitsCodec();
     List<PlannedRepair> plans;
-    List<JournalRecord> changes;
     lock.lockInterruptibly();
     try {
       if (closing) {
@@ -345,15 +345,10 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
         oldestDue = schedule.oldestDue();
         nextBacklog = Deadline.after(RETRY_INTERVAL);
       }
-      changes = now.nanos() - nextWriteNanos >= 0 ? schedule.takeChanges() : List.of();
     } finally {
       lock.unlock();
     }
     plans.forEach(this::launch);
-    if (!changes.isEmpty()) {
-      write(changes);
-      nextWriteNanos = System.nanoTime() + JOURNAL_INTERVAL.toNanos();
-    }
     logProgress();
     pause(waits ? CODEC_POLL_INTERVAL : Duration.ofNanos(Long.MAX_VALUE));
   }
@@ -388,27 +383,12 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     try {
       var now = now();
       long left = Math.min(most.toNanos(), schedule.untilNextDecision(now).toNanos());
-      if (schedule.hasChanges()) {
-        left = Math.min(left, nextWriteNanos - now.nanos());
-      }
       while (!closing && !isNotified && left > 0) {
         left = changed.awaitNanos(left);
       }
       isNotified = false;
     } finally {
       lock.unlock();
-    }
-  }
-
-  private void write(List<JournalRecord> changes) {
-    try {
-      journal.append(changes);
-    } catch (IOException failure) {
-      LOG.warn(
-          "{} changes of the repair queue were not saved; after a restart the consistency check"
-              + " finds them",
-          changes.size(),
-          failure);
     }
   }
 
@@ -441,6 +421,10 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     lock.lock();
     try {
       schedule.ended(plan, outcome, cluster, now());
+      if (outcome instanceof RepairOutcome.Attempted found
+          && !found.alsoUnreadable().plus(found.wrong()).isEmpty()) {
+        damaged.add(plan.loss().stripe());
+      }
       lastRepairNanos = System.nanoTime();
       isNotified = true;
       changed.signal();
@@ -509,7 +493,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     return List.of(rounds);
   }
 
-  /** Stops running repairs; their stripes stay in the journal. */
+  /** Stops running repairs; their stripes stay in the queue. */
   @Override
   public void close() {
     lock.lock();
@@ -525,7 +509,6 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
       thread.interrupt();
       join(thread, until);
     }
-    write(locked(schedule::takeChanges));
   }
 
   private static void join(Thread thread, long untilNanos) {

@@ -373,7 +373,7 @@ final class DiskScrub implements Worker.Owner {
       metrics.latent.record(
           Duration.between(progress.oldestUnverified(storedBytes), clock.instant()).abs());
       LOG.error("scrub found damage: {}", fault.get().message());
-      repairs.report(StripeLoss.of(shard.key(), clock.instant()));
+      repairs.reportDamage(StripeLoss.of(shard.key(), clock.instant()));
       progress = progress.checked(shard.key(), shard.shardBytes(), 1);
     }
   }

@@ -65,7 +65,7 @@ public final class IndexScrub implements Worker.Owner, AutoCloseable {
   /** Starts a scrub of the index for a process without disks. */
   public static IndexScrub start(
       IndexInspector index, ScrubConfig config, InstantSource clock, MeterRegistry meters) {
-    var control = new ScrubControl(clock, () -> true, Optional.empty());
+    var control = new ScrubControl(clock, () -> true);
     var scrub = new IndexScrub(index, config, control, clock, meters);
     Thread.ofVirtual().name("scrub-index").start(scrub::run);
     return scrub;

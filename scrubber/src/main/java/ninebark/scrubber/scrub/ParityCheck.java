@@ -208,7 +208,7 @@ final class ParityCheck {
 
     synchronized void report() {
       if (!damaged.isEmpty()) {
-        repairs.report(new StripeLoss(stripe, damaged, ShardSet.EMPTY, clock.instant()));
+        repairs.reportDamage(new StripeLoss(stripe, damaged, ShardSet.EMPTY, clock.instant()));
       } else if (!signatures.agree()) {
         reportContradiction(stripe, signatures);
       }
@@ -224,7 +224,7 @@ final class ParityCheck {
           "stripe {}: shard {} passes its checksums and contradicts all others",
           stripe,
           wrongShard.get());
-      repairs.report(
+      repairs.reportDamage(
           new StripeLoss(stripe, ShardSet.EMPTY, ShardSet.of(wrongShard.get()), clock.instant()));
     } else {
       undecided.increment();

@@ -20,18 +20,16 @@ public final class ScrubControl {
   private final BooleanSupplier isBackgroundLeader;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  private Optional<Instant> pausedUntil;
+  private Optional<Instant> pausedUntil = Optional.empty();
   private int starts;
   private boolean closed;
 
   /**
    * @param isBackgroundLeader true while this process is the background leader
    */
-  public ScrubControl(
-      InstantSource clock, BooleanSupplier isBackgroundLeader, Optional<Instant> pausedUntil) {
+  public ScrubControl(InstantSource clock, BooleanSupplier isBackgroundLeader) {
     this.clock = clock;
     this.isBackgroundLeader = isBackgroundLeader;
-    this.pausedUntil = pausedUntil;
   }
 
   /** Returns when the pause ends, empty if there is none. */
@@ -44,7 +42,7 @@ public final class ScrubControl {
     return pausedUntil().isPresent() || !isBackgroundLeader.getAsBoolean();
   }
 
-  boolean isBackgroundLeader() {
+  public boolean isBackgroundLeader() {
     return isBackgroundLeader.getAsBoolean();
   }
 

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +18,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import ninebark.scrubber.journal.Journal;
-import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.journal.ScrubProgress;
 import ninebark.scrubber.repair.RepairRequests;
-import ninebark.scrubber.repair.Repairer;
 import ninebark.scrubber.throttle.ClientLoad;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
@@ -37,7 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link DiskScrub} for each disk and an {@link IndexScrub}.
+ * Runs a {@link DiskScrub} for each disk and an {@link IndexScrub}. Their progress and the commands
+ * of the operator lie in the {@link SharedScrubState}.
  *
  * <p>Threads: a virtual thread for each disk, one for the index and one that saves the progress.
  * The public methods are safe for any.
@@ -45,9 +42,7 @@ import org.slf4j.LoggerFactory;
 public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ScrubScheduler.class);
 
-  /**
-   * Time between two writes of the progress to the journal; after a crash that much is read again.
-   */
+  /** Least time between two writes of the progress; after a crash that much is read again. */
   private static final Duration NOTE_INTERVAL = Duration.ofSeconds(10);
 
   /** Time between two checks whether this process has become the background leader. */
@@ -105,13 +100,12 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
   private final Supplier<ClusterMap> map;
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final InstantSource clock;
-  private final Repairer.JournalWriter journal;
   private final ScrubControl control;
   private final IndexScrub indexScrub;
   private final Function<DiskLocation, DiskScrub> newScrub;
   private final Map<DiskId, DiskScrub> scrubs = new ConcurrentHashMap<>();
   private final List<Thread> threads = new CopyOnWriteArrayList<>();
-  private final Optional<SharedScrubState> shared;
+  private final SharedScrubState shared;
 
   /** Guards the shared state and the next three fields; held while the index is asked. */
   private final ReentrantLock sharing = new ReentrantLock();
@@ -120,12 +114,11 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
   private volatile boolean isCurrent;
 
   private Deadline nextSharing = Deadline.after(Duration.ZERO);
-  private Optional<SharedScrubState.Commands> commands = Optional.empty();
+  private SharedScrubState.Commands commands;
 
   /**
    * @param load the load by clients, to which scrubbing yields
    * @param control the operator's commands; closed with this object
-   * @param opened the journal, and the state that it kept
    */
   public ScrubScheduler(
       ScrubConfig config,
@@ -133,16 +126,20 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
       ClientLoad load,
       ScrubControl control,
       InstantSource clock,
-      Journal.Reopened opened,
       RepairRequests repairs,
-      MeterRegistry meters) {
+      MeterRegistry meters)
+      throws IOException {
     this.clock = clock;
     this.control = control;
     map = store.map();
     disks = store.disks()::disk;
-    journal = opened.journal()::append;
-    shared = store.shared();
-    isCurrent = shared.isEmpty();
+    shared = new SharedScrubState(store.index());
+    isCurrent = control.isBackgroundLeader();
+    Map<DiskId, ScrubProgress> saved = new HashMap<>();
+    shared.readProgress().forEach(progress -> saved.put(progress.disk(), progress));
+    // A request from before the start of this process was applied by the leader of that time.
+    commands = shared.readCommands();
+    commands.pausedUntil().ifPresent(control::pauseUntil);
 
     var parity = new ParityCheck(map, store.tasks(), repairs, clock, meters);
     var checks =
@@ -152,11 +149,7 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
     newScrub =
         place -> {
           var disk = place.disk();
-          var progress =
-              opened
-                  .memory()
-                  .scrubs()
-                  .getOrDefault(disk, ScrubProgress.first(disk, clock.instant()));
+          var progress = saved.getOrDefault(disk, ScrubProgress.first(disk, clock.instant()));
           var schedule =
               new DiskScrub.Schedule(
                   config.interval(store.disks().deviceClass(disk)),
@@ -171,7 +164,7 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
     addScrubs();
     indexScrub = new IndexScrub(store.replica(), config, control, clock, meters);
     threads.add(Thread.ofVirtual().name("scrub-index").unstarted(indexScrub::run));
-    threads.add(Thread.ofVirtual().name("scrub-progress").unstarted(this::saveProgress));
+    threads.add(Thread.ofVirtual().name("scrub-progress").unstarted(this::shareRegularly));
   }
 
   /**
@@ -205,7 +198,6 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
   public void start() {
     control.start();
     shareCommands(Optional.of(clock.instant()));
-    note(List.of(new JournalRecord.Paused(Instant.EPOCH)));
     LOG.info("a scrub of all disks was requested");
   }
 
@@ -218,7 +210,6 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
     var until = clock.instant().plus(ScrubConfig.MAX_PAUSE);
     control.pauseUntil(until);
     shareCommands(Optional.empty());
-    note(List.of(new JournalRecord.Paused(until)));
     LOG.info("scrub is paused until {}", until);
     return until;
   }
@@ -226,7 +217,6 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
   public void resume() {
     control.resume();
     shareCommands(Optional.empty());
-    note(List.of(new JournalRecord.Paused(Instant.EPOCH)));
     LOG.info("scrub is resumed");
   }
 
@@ -275,26 +265,12 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
         scrub.slowPass(storedBytes));
   }
 
-  /** Returns everything that a rewritten journal must keep. */
-  public List<JournalRecord> records() {
-    List<JournalRecord> records = new ArrayList<>();
-    scrubs.values().forEach(scrub -> records.add(new JournalRecord.Scrubbed(scrub.progress())));
-    control.pausedUntil().ifPresent(until -> records.add(new JournalRecord.Paused(until)));
-    return records;
-  }
-
-  private void saveProgress() {
-    Map<DiskId, ScrubProgress> saved = new HashMap<>();
-    var nextNote = Deadline.after(Duration.ZERO);
+  private void shareRegularly() {
     try {
       while (!control.isClosed()) {
-        if (nextNote.left().isZero()) {
-          addScrubs().forEach(Thread::start);
-          saveChanges(saved);
-          nextNote = Deadline.after(NOTE_INTERVAL);
-        }
+        addScrubs().forEach(Thread::start);
         share(false);
-        control.await(shared.isPresent() ? LEADER_INTERVAL : NOTE_INTERVAL);
+        control.await(isCurrent ? NOTE_INTERVAL : LEADER_INTERVAL);
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
@@ -305,12 +281,9 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
    * Saves the progress in the index if this process leads, and otherwise follows the progress
    * there.
    *
-   * @param isLast true when the process ends, so that the next leader repeats nothing
+   * @param isLast true when the process ends
    */
   private void share(boolean isLast) {
-    if (shared.isEmpty()) {
-      return;
-    }
     sharing.lock();
     try {
       boolean leads = control.isBackgroundLeader();
@@ -326,13 +299,13 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
           Deadline.after(interval.compareTo(NOTE_INTERVAL) > 0 ? interval : NOTE_INTERVAL);
       List<ScrubProgress> ofLeader = List.of();
       if (isCurrent) {
-        shared.get().saveProgress(byNode);
+        shared.saveProgress(byNode);
       } else {
-        ofLeader = shared.get().readProgress();
+        ofLeader = shared.readProgress();
       }
       // The commands come first, so that a scrub can see that the leader has begun a requested
       // pass.
-      followCommands(shared.get().readCommands());
+      followCommands(shared.readCommands());
       for (var saved : ofLeader) {
         Optional.ofNullable(scrubs.get(saved.disk())).ifPresent(scrub -> scrub.adopt(saved));
       }
@@ -364,24 +337,20 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
   /** Applies what an operator has asked of another gateway. */
   private void followCommands(SharedScrubState.Commands saved) {
     var before = commands;
-    commands = Optional.of(saved);
-    // A request from before the start of this process was applied by the leader of that time.
-    if (before.filter(last -> !last.requested().equals(saved.requested())).isPresent()) {
+    commands = saved;
+    if (!before.requested().equals(saved.requested())) {
       control.start();
     }
-    if (!saved.equals(before.orElse(SharedScrubState.Commands.NONE))) {
+    if (!saved.equals(before)) {
       saved.pausedUntil().ifPresentOrElse(control::pauseUntil, control::resume);
     }
   }
 
   private void shareCommands(Optional<Instant> requested) {
-    if (shared.isEmpty()) {
-      return;
-    }
     var pausedUntil = control.pausedUntil();
     sharing.lock();
     try {
-      commands = Optional.of(shared.get().saveCommands(requested, pausedUntil));
+      commands = shared.saveCommands(requested, pausedUntil);
     } catch (IOException failure) {
       LOG.warn(
           "the command applies only to this gateway, because the index did not save it", failure);
@@ -390,25 +359,9 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
     }
   }
 
-  private void saveChanges(Map<DiskId, ScrubProgress> saved) {
-    List<JournalRecord> changed = new ArrayList<>();
-    for (var scrub : scrubs.values()) {
-      var progress = scrub.progress();
-      if (!progress.equals(saved.put(progress.disk(), progress))) {
-        changed.add(new JournalRecord.Scrubbed(progress));
-      }
-    }
-    note(changed);
-  }
-
-  private void note(Collection<JournalRecord> records) {
-    try {
-      journal.append(records);
-    } catch (IOException failure) {
-      LOG.warn(
-          "the progress of scrubbing was not saved; after a restart some shards are read again",
-          failure);
-    }
+  /** Saves the progress if this process leads, so that the next leader repeats nothing. */
+  public void saveProgress() {
+    share(true);
   }
 
   @Override
@@ -418,7 +371,7 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
         .toList();
   }
 
-  /** Stops after the current reads and saves the progress. */
+  /** Stops after the current reads. */
   @Override
   public void close() {
     control.close();
@@ -432,7 +385,5 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
         Thread.currentThread().interrupt();
       }
     }
-    saveChanges(new HashMap<>());
-    share(true);
   }
 }

@@ -1,6 +1,5 @@
 package ninebark.scrubber.scrub;
 
-import java.util.Optional;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
 import ninebark.metadata.IndexInspector;
@@ -12,13 +11,6 @@ import ninebark.storagenode.task.DiskTasks;
  *
  * @param tasks reads shards where their disks are
  * @param replica inspects the index files of this process
- * @param shared the state of scrubbing in the index; empty if no other process can become the
- *     background leader
  */
 public record ScrubbedStore(
-    CurrentClusterMap map,
-    Disks disks,
-    DiskTasks tasks,
-    Index index,
-    IndexInspector replica,
-    Optional<SharedScrubState> shared) {}
+    CurrentClusterMap map, Disks disks, DiskTasks tasks, Index index, IndexInspector replica) {}

@@ -3,38 +3,37 @@ package ninebark.scrubber.scrub;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Gatherers;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
 import ninebark.metadata.Reports;
+import ninebark.scrubber.journal.ReportFormat;
 import ninebark.scrubber.journal.ScrubProgress;
 import ninebark.storagenode.record.RecordCodec;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The state of scrubbing in the index of a cluster. The background leader saves the progress of all
- * disks there, so that the next leader continues their passes and every gateway computes the same
- * age of the oldest unverified data. Any gateway saves the operator's commands there.
+ * The state of scrubbing in the index. The background leader saves the progress of all disks there,
+ * so that it or the next leader continues their passes and every gateway computes the same age of
+ * the oldest unverified data. Any gateway saves the operator's commands there.
  *
- * <p>The rows are {@link Report}s in Base64, encoded by {@link RecordCodec}: {@code
- * scrub/progress/NODE} with the {@link ScrubProgress} of each disk of a node, and {@code
- * scrub/commands}. A former leader may still overwrite a row. That only repeats work, because any
- * progress was true when it was made.
+ * <p>The rows are {@link Report}s in the {@link ReportFormat}: {@code scrub/progress/NODE} with the
+ * {@link ScrubProgress} of each disk of a node, and {@code scrub/commands}. A former leader may
+ * still overwrite a row. That only repeats work, because any progress was true when it was made.
  *
  * <p>Threads: one at a time.
  */
 public final class SharedScrubState {
-  private static final Logger LOG = LoggerFactory.getLogger(SharedScrubState.class);
+  /** The most rows of progress in one command of the index. */
+  private static final int ROWS_AT_ONCE = 16;
 
-  private static final String PROGRESS = "scrub/progress/";
-  private static final String COMMANDS = "scrub/commands";
+  private static final String PROGRESS = Report.SCRUB + "progress/";
+  private static final String COMMANDS = Report.SCRUB + "commands";
 
   private static final RecordCodec<NodeProgress> PROGRESS_CODEC =
       RecordCodec.of(NodeProgress.class);
@@ -64,7 +63,7 @@ public final class SharedScrubState {
     List<ScrubProgress> all = new ArrayList<>();
     for (var report : reports) {
       rows.put(report.name(), report.text());
-      decode(PROGRESS_CODEC, report).ifPresent(node -> all.addAll(node.disks));
+      ReportFormat.decode(PROGRESS_CODEC, report.text()).ifPresent(node -> all.addAll(node.disks));
     }
     return all;
   }
@@ -75,12 +74,23 @@ public final class SharedScrubState {
     rows.keySet().forEach(name -> wanted.put(name, ""));
     byNode.forEach(
         (node, disks) ->
-            wanted.put(PROGRESS + node, encode(PROGRESS_CODEC, new NodeProgress(disks))));
-    for (var row : wanted.entrySet()) {
-      if (!row.getValue().equals(rows.get(row.getKey()))) {
-        Reports.save(index, row.getKey(), row.getValue());
-        rows.put(row.getKey(), row.getValue());
-      }
+            wanted.put(
+                PROGRESS + node, ReportFormat.encode(PROGRESS_CODEC, new NodeProgress(disks))));
+    wanted.entrySet().removeAll(rows.entrySet());
+    for (var names :
+        wanted.keySet().stream().gather(Gatherers.windowFixed(ROWS_AT_ONCE)).toList()) {
+      Reports.update(index, reports -> names.forEach(name -> reports.put(name, wanted.get(name))));
+      names.forEach(name -> rows.put(name, wanted.get(name)));
+    }
+  }
+
+  /**
+   * Saves the progress of a single server of release 0.3.0, whose index has none. The next save
+   * divides it by nodes.
+   */
+  public void importProgress(List<ScrubProgress> disks) throws IOException {
+    if (readProgress().isEmpty()) {
+      saveProgress(Map.of("imported", disks));
     }
   }
 
@@ -91,7 +101,7 @@ public final class SharedScrubState {
   private static Commands commandsOf(List<Report> reports) {
     return reports.stream()
         .findFirst()
-        .flatMap(report -> decode(COMMANDS_CODEC, report))
+        .flatMap(report -> ReportFormat.decode(COMMANDS_CODEC, report.text()))
         .orElse(Commands.NONE);
   }
 
@@ -104,23 +114,8 @@ public final class SharedScrubState {
           var next =
               new Commands(
                   requested.or(commandsOf(reports.list(COMMANDS))::requested), pausedUntil);
-          reports.put(COMMANDS, encode(COMMANDS_CODEC, next));
+          reports.put(COMMANDS, ReportFormat.encode(COMMANDS_CODEC, next));
           return next;
         });
-  }
-
-  private static <T> String encode(RecordCodec<T> codec, T value) {
-    return Base64.getEncoder().encodeToString(codec.encode(value));
-  }
-
-  private static <T> Optional<T> decode(RecordCodec<T> codec, Report report) {
-    try {
-      return Optional.of(codec.decode(Base64.getDecoder().decode(report.text())));
-    } catch (IOException | IllegalArgumentException unreadable) {
-      // Scrubbing must not stop for this; some shards are only read again.
-      LOG.warn(
-          "the row {} of the index cannot be decoded and is ignored", report.name(), unreadable);
-      return Optional.empty();
-    }
   }
 }

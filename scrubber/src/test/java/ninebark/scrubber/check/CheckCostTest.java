@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -21,14 +20,12 @@ import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.ReportedLosses;
 import ninebark.scrubber.journal.CheckProgress;
 import ninebark.scrubber.journal.CheckTally;
-import ninebark.scrubber.journal.Journal;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.scrubber.scrub.ScrubControl;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.ShardDisk;
-import ninebark.storagenode.file.SimulatedFiles;
 import ninebark.storagenode.fixture.ComputedDisk;
 import ninebark.storagenode.stripe.ComputedStripes;
 import org.junit.jupiter.api.Test;
@@ -56,11 +53,9 @@ class CheckCostTest {
         id -> Optional.of(disks.get(id)),
         index,
         new ReportedLosses(onLoss::accept),
-        new ScrubControl(() -> now, () -> true, Optional.empty()),
+        new ScrubControl(() -> now, () -> true),
         () -> false,
         () -> now,
-        _ -> {},
-        Journal.open(new SimulatedFiles(new Random(1)), cluster.map.cluster(), List::of).memory(),
         new SimpleMeterRegistry());
   }
 

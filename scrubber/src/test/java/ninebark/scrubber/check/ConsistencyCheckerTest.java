@@ -19,6 +19,7 @@ import ninebark.metadata.Listing;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.Report;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.snapshot.SnapshotNames;
@@ -362,7 +363,7 @@ class ConsistencyCheckerTest {
       store.checker.step();
     }
     var reached = store.checker.status().running().orElseThrow();
-    store.checker.close();
+    store.checker.saveProgress();
     store.open();
     assertThat(store.checker.status().running()).contains(reached);
     assertThat(store.checker.status().finished().orElseThrow().tally()).isEqualTo(whole);
@@ -391,7 +392,9 @@ class ConsistencyCheckerTest {
     assertThat(continued.tally().get(Count.REFERENCED_STRIPES)).isGreaterThan(checked);
     assertThat(store.checker.finishPass().tally().get(Count.REFERENCED_STRIPES)).isEqualTo(100);
     assertThat(passesAfterSomeTurns()).as("the old leader's repairs are found again").isEqualTo(2);
-    assertThat(store.index.query(new Query.ListReports(""))).isEmpty();
+    assertThat(store.index.query(new Query.ListReports("")))
+        .extracting(Report::name)
+        .containsExactly(Report.CHECK_RESULT);
   }
 
   @Test
@@ -406,7 +409,7 @@ class ConsistencyCheckerTest {
     store.openElsewhere();
     store.checker.runOnce();
     assertThat(store.checker.status().lostCount()).isOne();
-    store.checker.close();
+    store.checker.saveProgress();
 
     store.delete("key");
     store.collectGarbage(10);
@@ -438,6 +441,19 @@ class ConsistencyCheckerTest {
     former.runOnce();
     former.runOnce();
     assertThat(former.status().lostCount()).isOne();
+  }
+
+  /** The nines depend on this number. */
+  @Test
+  void gateways_that_do_not_lead_count_the_same_shards_as_the_leader() throws Exception {
+    var leader = store.checker;
+    store.openElsewhere();
+    var stripe = stored("key");
+    leader.finishPass();
+
+    store.leads = false;
+    store.checker.runOnce();
+    assertThat(store.checker.storedShardCount()).isEqualTo(stripe.shards().size());
   }
 
   private int passesAfterSomeTurns() throws IOException, InterruptedException {
@@ -481,7 +497,7 @@ class ConsistencyCheckerTest {
         store.checker.step();
       }
       long known = store.checker.status().lostCount();
-      store.checker.close();
+      store.checker.saveProgress();
       store.open();
       assertThat(store.checker.status().lostCount()).isEqualTo(known);
 

@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,7 @@ import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.MemoryDisk;
 import ninebark.scrubber.ReportedLosses;
 import ninebark.scrubber.failover.DiskFailover;
+import ninebark.scrubber.journal.PendingDamage;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.rebalance.RebalanceConfig;
@@ -137,14 +139,15 @@ class OperatorModelTest {
     final String name;
     final CurrentClusterMap map;
     final List<StripeLoss> losses;
+    final Set<StripeKey> damaged = new HashSet<>();
     final DiskFailover watch;
     final MissingShardReports missingShards;
     final RedundancyVerifier verifier;
     final Rebalancer rebalancer;
 
-    Gateway(World store, String name, List<StripeLoss> journal) throws IOException {
+    Gateway(World store, String name) throws IOException {
       this.name = name;
-      losses = new ArrayList<>(journal);
+      losses = new ArrayList<>();
       map =
           new CurrentClusterMap(
               store.index, store.index.query(new Query.ReadClusterMap()).orElseThrow());
@@ -158,8 +161,13 @@ class OperatorModelTest {
               () -> {},
               store.repairConfig,
               Duration.ofNanos(1));
+      var damage =
+          new PendingDamage(
+              store.index,
+              () -> losses.stream().filter(loss -> damaged.contains(loss.stripe())).toList());
       missingShards =
-          new MissingShardReports(map, () -> losses, store::referenceState, () -> store.nanos);
+          new MissingShardReports(
+              map, () -> losses, damage, store::referenceState, () -> store.nanos);
       verifier =
           new RedundancyVerifier(
               map,
@@ -170,8 +178,12 @@ class OperatorModelTest {
                     losses.add(loss);
                     store.repair(this);
                     // The verification would wait for a repair that is impossible now.
-                    store.isStuck |= losses.contains(loss);
-                  }),
+                    store.isStuck |=
+                        losses.stream().anyMatch(left -> left.stripe().equals(loss.stripe()));
+                  },
+                  () -> false,
+                  losses),
+              damage,
               () -> store.leads(this),
               () -> store.now,
               () -> store.nanos);
@@ -248,8 +260,8 @@ class OperatorModelTest {
       // Offline disks count as failed at once, or never.
       repairConfig =
           RepairConfig.DEFAULT.withGrace(random.nextBoolean() ? Duration.ZERO : Duration.ofDays(1));
-      gateways.add(new Gateway(this, "gateway-1", List.of()));
-      gateways.add(new Gateway(this, "gateway-2", List.of()));
+      gateways.add(new Gateway(this, "gateway-1"));
+      gateways.add(new Gateway(this, "gateway-2"));
     }
 
     Optional<ShardDisk> disk(DiskId id) {
@@ -435,7 +447,7 @@ class OperatorModelTest {
     private void restart(int which) throws IOException {
       var before = gateways.get(which);
       note(before.name + " starts again");
-      gateways.set(which, new Gateway(this, before.name, before.losses));
+      gateways.set(which, new Gateway(this, before.name));
     }
 
     /** A reader finds a damaged shard and reports it at once. */
@@ -450,6 +462,7 @@ class OperatorModelTest {
       if (home.state == DiskState.UP && home.content(key).isPresent()) {
         note(gateway.name + " finds " + key + " damaged");
         home.flip(key, 0);
+        gateway.damaged.add(StripeKey.of(key));
         gateway.losses.add(StripeLoss.of(key, now));
         gateway.missingShards.renew();
       }

@@ -14,6 +14,7 @@ import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.ReportedLosses;
+import ninebark.scrubber.journal.PendingDamage;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.repair.MissingShardReports;
 import ninebark.scrubber.repair.StripeReferenceState;
@@ -48,7 +49,8 @@ class RedundancyVerifierTest {
       SimulatedStore store, GroupId group, ReportedLosses repairs, LongSupplier clock)
       throws IOException, InterruptedException {
     var map = new CurrentClusterMap(store.index, store.cluster.map);
-    new MissingShardReports(map, List::of, _ -> StripeReferenceState.UNDECIDED)
+    var damage = new PendingDamage(store.index, List::of);
+    new MissingShardReports(map, List::of, damage, _ -> StripeReferenceState.UNDECIDED)
         .report(group, ShardSet.of(0));
     var verifier =
         new RedundancyVerifier(
@@ -56,6 +58,7 @@ class RedundancyVerifierTest {
             store.cluster::disk,
             _ -> StripeReferenceState.UNDECIDED,
             repairs,
+            damage,
             () -> true,
             () -> store.now,
             clock);
@@ -157,7 +160,9 @@ class RedundancyVerifierTest {
     var erased =
         new StripeLoss(stripe.key(), ShardSet.of(0).with(1).with(2), ShardSet.EMPTY, store.now);
     var map = new CurrentClusterMap(store.index, store.cluster.map);
-    var reports = new MissingShardReports(map, () -> List.of(erased), _ -> state);
+    var reports =
+        new MissingShardReports(
+            map, () -> List.of(erased), new PendingDamage(store.index, List::of), _ -> state);
 
     reports.renew();
     assertThat(map.get().group(stripe.key().group()).orElseThrow().missing().gaps()).isEmpty();

@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -31,10 +30,7 @@ import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.ReportedLosses;
-import ninebark.scrubber.journal.CheckProgress;
 import ninebark.scrubber.journal.CheckTally.Count;
-import ninebark.scrubber.journal.Journal;
-import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.scrubber.scrub.ScrubControl;
@@ -59,8 +55,6 @@ final class SimulatedStore {
   private Duration clockError = Duration.ZERO;
   boolean leads = true;
   ConsistencyChecker checker;
-  private Optional<CheckProgress> noted = Optional.empty();
-  private Optional<CheckProgress> notedBefore = Optional.empty();
   final BucketId bucket;
 
   SimulatedStore(long seed) throws IOException {
@@ -80,17 +74,7 @@ final class SimulatedStore {
   }
 
   /** Starts the checker as after a restart: it knows only what was saved. */
-  void open() {
-    var memory =
-        new Journal.Memory(
-            Map.of(),
-            Map.of(),
-            Optional.empty(),
-            noted,
-            notedBefore,
-            Optional.empty(),
-            Map.of(),
-            Map.of());
+  void open() throws IOException {
     var config =
         new ScrubConfig(
             Duration.ofDays(7), Duration.ofDays(7), 1 << 20, Duration.ofHours(6), settle);
@@ -102,26 +86,18 @@ final class SimulatedStore {
             cluster::disk,
             index,
             new ReportedLosses(losses::add, () -> false, losses),
-            new ScrubControl(() -> now, () -> leads, Optional.empty()),
+            new ScrubControl(() -> now, () -> leads),
             () -> false,
             () -> now,
-            records -> records.forEach(this::note),
-            memory,
             new SimpleMeterRegistry());
   }
 
-  /** Starts the checker of another gateway, which has a journal of its own. */
-  void openElsewhere() {
-    noted = Optional.empty();
-    notedBefore = Optional.empty();
+  /** Starts the checker of another gateway, which leads only after its start. */
+  void openElsewhere() throws IOException {
+    boolean willLead = leads;
+    leads = false;
     open();
-  }
-
-  private void note(JournalRecord record) {
-    if (record instanceof JournalRecord.Checked(var progress)) {
-      notedBefore = noted.filter(CheckProgress::isDone).or(() -> notedBefore);
-      noted = Optional.of(progress);
-    }
+    leads = willLead;
   }
 
   void later(Duration time) {

@@ -16,7 +16,6 @@ import java.util.Set;
 import java.util.UUID;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
-import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.storagenode.DiskId;
@@ -136,14 +135,14 @@ class RepairScheduleTest {
   void shards_are_pending_while_their_repair_waits_and_while_it_runs() {
     var schedule = new RepairSchedule(config(10, 4, 4));
     var loss = loss(0, 1, START, 2);
-    assertThat(schedule.pendingShards(loss.stripe())).isEqualTo(ShardSet.EMPTY);
+    assertThat(schedule.pending(loss.stripe())).isEmpty();
 
     schedule.report(loss, world);
-    assertThat(schedule.pendingShards(loss.stripe())).isEqualTo(ShardSet.of(2));
+    assertThat(schedule.pending(loss.stripe()).map(StripeLoss::shards)).contains(ShardSet.of(2));
 
     assertThat(schedule.begin(world, now)).hasSize(1);
     schedule.report(loss(0, 1, START, 3), world);
-    assertThat(schedule.pendingShards(loss.stripe())).isEqualTo(ShardSet.of(2, 3));
+    assertThat(schedule.pending(loss.stripe()).map(StripeLoss::shards)).contains(ShardSet.of(2, 3));
   }
 
   @Test
@@ -457,52 +456,6 @@ class RepairScheduleTest {
         .extracting(loss -> loss.stripe().stripe().createdMillis())
         .containsExactlyInAnyOrder(2L, 3L, 5L);
     assertThat(schedule.droppedCount()).isEqualTo(2);
-    assertThat(schedule.takeChanges())
-        .contains(new JournalRecord.Repaired(loss(0, 1, START, 1).stripe()));
-  }
-
-  @Test
-  void the_journal_records_add_up_to_the_queue() {
-    var random = new Random(8);
-    var schedule = new RepairSchedule(config(30, 5, 3));
-    Map<StripeKey, StripeLoss> journal = new HashMap<>();
-    List<PlannedRepair> running = new ArrayList<>();
-    for (int step = 0; step < 5_000; step++) {
-      switch (random.nextInt(4)) {
-        case 0 -> {
-          var shards = random.ints(0, 14).distinct().limit(1 + random.nextInt(4)).toArray();
-          schedule.report(loss(random.nextInt(20), random.nextInt(50), now.wall(), shards), world);
-        }
-        case 1 -> running.addAll(schedule.begin(world, now));
-        case 2 -> {
-          if (!running.isEmpty()) {
-            var plan = running.remove(random.nextInt(running.size()));
-            var outcome =
-                switch (random.nextInt(3)) {
-                  case 0 -> failed();
-                  case 1 -> new RepairOutcome.Unreferenced();
-                  default -> intact(plan);
-                };
-            schedule.ended(plan, outcome, world, now);
-          }
-        }
-        default -> {
-          pass(Duration.ofSeconds(random.nextInt(30)));
-          schedule.giveUpStuck(world, now);
-        }
-      }
-      for (var change : schedule.takeChanges()) {
-        switch (change) {
-          case JournalRecord.Lost(var loss) -> journal.put(loss.stripe(), loss);
-          case JournalRecord.Repaired(var stripe) -> journal.remove(stripe);
-          default -> throw new AssertionError(change);
-        }
-      }
-      // Losses that are reported during a repair may be written to the journal when it ends.
-      for (var loss : schedule.losses()) {
-        assertThat(journal).containsKey(loss.stripe());
-      }
-    }
   }
 
   @Test

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +16,6 @@ import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
-import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.storagenode.DiskId;
@@ -52,7 +50,6 @@ class RepairSimulationTest {
     final MemoryCluster cluster;
     final RepairConfig config;
     final StripeRepair repair;
-    final Map<StripeKey, StripeLoss> journal = new LinkedHashMap<>();
     final Set<ShardKey> forged = new HashSet<>();
     RepairSchedule schedule;
     Moment now = new Moment(Instant.parse("2026-11-21T00:00:00Z"), 0);
@@ -177,7 +174,6 @@ class RepairSimulationTest {
         loss = new StripeLoss(loss.stripe(), ShardSet.EMPTY, loss.unreadable(), now.wall());
       }
       schedule.report(loss, this);
-      write();
     }
 
     private void moveDisk() {
@@ -227,7 +223,6 @@ class RepairSimulationTest {
           var outcome = repair.run(plan);
           now = now.plus(Duration.ofMillis(1 + random.nextInt(50)));
           schedule.ended(plan, outcome, this, now);
-          write();
         } catch (Killed _) {
           restart();
           return;
@@ -238,20 +233,11 @@ class RepairSimulationTest {
       }
     }
 
+    /** The verification of their groups finds the unfinished repairs again. */
     private void restart() {
+      var unfinished = schedule.losses();
       schedule = new RepairSchedule(config);
-      journal.values().forEach(loss -> schedule.report(loss, this));
-      schedule.takeChanges();
-    }
-
-    private void write() {
-      for (var change : schedule.takeChanges()) {
-        switch (change) {
-          case JournalRecord.Lost(var loss) -> journal.put(loss.stripe(), loss);
-          case JournalRecord.Repaired(var stripe) -> journal.remove(stripe);
-          default -> throw new AssertionError(change);
-        }
-      }
+      unfinished.forEach(loss -> schedule.report(loss, this));
     }
 
     /** Reports what the consistency check and scrubbing would find. */
@@ -310,6 +296,5 @@ class RepairSimulationTest {
     }
     assertThat(notWhole).describedAs("seed " + seed).isEmpty();
     assertThat(world.schedule.openCount()).describedAs("seed " + seed).isZero();
-    assertThat(world.journal).describedAs("seed " + seed).isEmpty();
   }
 }

@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -17,13 +16,12 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.scrubber.MemoryCluster;
-import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,46 +36,35 @@ class RepairerTest {
 
   private final Random random = new Random(Long.getLong("ninebark.seed", 20261217L));
   private final MemoryCluster cluster = new MemoryCluster(SCHEME, 12, 6, random);
-  private final Map<StripeKey, StripeLoss> journal =
-      Collections.synchronizedMap(new LinkedHashMap<>());
-  private final List<StripeKey> repaired = Collections.synchronizedList(new ArrayList<>());
-  private final CountDownLatch allRepaired = new CountDownLatch(STRIPES);
-  private final AtomicInteger noteCount = new AtomicInteger();
+  private final List<StripeKey> begun = Collections.synchronizedList(new ArrayList<>());
   private final AtomicBoolean interruptsOnce = new AtomicBoolean();
 
-  private void note(Collection<? extends JournalRecord> changes) {
-    noteCount.incrementAndGet();
-    if (interruptsOnce.getAndSet(false)) {
+  private Instant now() {
+    if (Thread.currentThread().getName().equals("repair") && interruptsOnce.getAndSet(false)) {
       Thread.currentThread().interrupt();
     }
-    for (var change : changes) {
-      switch (change) {
-        case JournalRecord.Lost(var loss) -> journal.put(loss.stripe(), loss);
-        case JournalRecord.Repaired(var stripe) -> {
-          journal.remove(stripe);
-          repaired.add(stripe);
-          allRepaired.countDown();
-        }
-        default -> throw new AssertionError(change);
-      }
-    }
+    return NOW;
   }
 
   private Repairer repair(int repairsAtOnce, Collection<StripeLoss> losses) {
     var d = RepairConfig.DEFAULT;
     var config =
         new RepairConfig(d.grace(), d.networkFaultPercent(), repairsAtOnce, 100, d.internal());
-    return new Repairer(
-        () -> cluster.map,
-        cluster::disk,
-        cluster.tasks,
-        _ -> StripeReferenceState.REFERENCED,
-        () -> false,
-        config,
-        InstantSource.fixed(NOW),
-        this::note,
-        losses,
-        new SimpleMeterRegistry());
+    var repair =
+        new Repairer(
+            () -> cluster.map,
+            cluster::disk,
+            cluster.tasks,
+            stripe -> {
+              begun.add(stripe);
+              return StripeReferenceState.REFERENCED;
+            },
+            () -> false,
+            config,
+            this::now,
+            new SimpleMeterRegistry());
+    losses.forEach(repair::report);
+    return repair;
   }
 
   /**
@@ -102,10 +89,9 @@ class RepairerTest {
     return losses;
   }
 
-  private void awaitAllWhole() throws InterruptedException {
-    assertThat(allRepaired.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
+  private void awaitAllWhole(Repairer repair) throws Exception {
+    Waiting.await(Duration.ofSeconds(TIMEOUT_SECONDS), () -> repair.losses().isEmpty());
     assertThat(cluster.stripes.values()).allMatch(cluster::isComplete);
-    assertThat(journal).isEmpty();
   }
 
   @Test
@@ -116,11 +102,11 @@ class RepairerTest {
       assertThat(repair.status().openByRemainingRedundancy())
           .isEqualTo(Map.of(0, STRIPES / 3, 1, STRIPES / 3, 2, STRIPES / 3));
       repair.start();
-      awaitAllWhole();
+      awaitAllWhole(repair);
     }
     Map<StripeKey, Integer> lostCounts = new LinkedHashMap<>();
     losses.forEach(loss -> lostCounts.put(loss.stripe(), loss.unreadable().size()));
-    assertThat(repaired.stream().map(lostCounts::get).toList())
+    assertThat(begun.stream().map(lostCounts::get).toList())
         .isSortedAccordingTo(Collections.reverseOrder());
   }
 
@@ -130,29 +116,17 @@ class RepairerTest {
     try (var repair = repair(1, List.of())) {
       losses().forEach(repair::report);
       repair.start();
-      awaitAllWhole();
+      awaitAllWhole(repair);
     }
-  }
-
-  @Test
-  void the_journal_is_written_a_few_times_a_second_however_many_repairs_end() throws Exception {
-    var losses = losses();
-    long began = System.nanoTime();
-    try (var repair = repair(4, losses)) {
-      repair.start();
-      awaitAllWhole();
-    }
-    long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
-    // The first write comes at once, the last at the end.
-    assertThat(noteCount.get()).isLessThanOrEqualTo((int) (2 + millis / 200));
+    assertThat(interruptsOnce).isFalse();
   }
 
   @Test
   @Timeout(TIMEOUT_SECONDS)
   void unfinished_repairs_continue_after_a_restart() throws Exception {
-    losses().forEach(loss -> journal.put(loss.stripe(), loss));
+    var unfinished = losses();
     int lives = 0;
-    while (!journal.isEmpty()) {
+    while (!unfinished.isEmpty()) {
       lives++;
       var steps = new CountDownLatch(200);
       cluster.listener =
@@ -162,15 +136,17 @@ class RepairerTest {
             }
             steps.countDown();
           };
-      try (var repair = repair(4, List.copyOf(journal.values()))) {
+      var repair = repair(4, unfinished);
+      try (repair) {
         repair.start();
-        while (!journal.isEmpty() && !steps.await(1, TimeUnit.MILLISECONDS)) {
+        while (!repair.losses().isEmpty() && !steps.await(1, TimeUnit.MILLISECONDS)) {
           // The process stops in the middle of its repairs.
         }
       }
+      unfinished = repair.losses();
       cluster.checkNothingWrong();
     }
     assertThat(lives).isGreaterThan(3);
-    awaitAllWhole();
+    assertThat(cluster.stripes.values()).allMatch(cluster::isComplete);
   }
 }

@@ -54,8 +54,7 @@ class DiskScrubTest {
   private volatile Instant now = Instant.parse("2026-11-21T00:00:00Z");
   private final InstantSource clock = () -> now;
   private final AtomicBoolean isBackgroundLeader = new AtomicBoolean(true);
-  private final ScrubControl control =
-      new ScrubControl(clock, isBackgroundLeader::get, Optional.empty());
+  private final ScrubControl control = new ScrubControl(clock, isBackgroundLeader::get);
   private volatile boolean urgent;
 
   /** The groups whose stripes are compared: none, so that each read is one of the scrub itself. */

@@ -3,84 +3,124 @@ package ninebark.scrubber.statistics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
-import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import ninebark.erasure.Scheme;
+import ninebark.metadata.Query;
+import ninebark.metadata.Reports;
+import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.MemoryCluster;
+import ninebark.scrubber.journal.CheckProgress;
+import ninebark.scrubber.journal.CheckTally;
+import ninebark.scrubber.journal.FailureHistory;
 import ninebark.scrubber.journal.FailureStatistics;
-import ninebark.scrubber.journal.Journal;
-import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.journal.MeasuredRebuild;
 import ninebark.scrubber.repair.Repairer;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.file.DeviceClass;
-import ninebark.storagenode.file.RealDiskFiles;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class StatisticsCollectorTest {
   private static final int DISKS = 8;
+  private static final Optional<CheckProgress> CHECK =
+      Optional.of(
+          CheckProgress.first(Instant.EPOCH)
+              .advance(
+                  new CheckProgress.Position.AtEnd(),
+                  new CheckTally().add(CheckTally.Count.STORED_SHARDS, 1000)));
   private static final Duration GRACE = Duration.ofMinutes(15);
 
-  @TempDir Path folder;
+  private final MemoryIndex index = new MemoryIndex();
   private final MemoryCluster cluster = new MemoryCluster(Scheme.rs(4, 2), DISKS, 2, new Random(1));
   private Instant now = Instant.parse("2026-11-21T00:00:00Z");
   private ClusterMap map = cluster.map;
   private static final StatisticsCollector.Readings NONE =
-      new StatisticsCollector.Readings(0, new Repairer.Totals(0, 0, 0), List.of());
+      new StatisticsCollector.Readings(0, new Repairer.Totals(0, 0, 0), List.of(), CHECK);
   private StatisticsCollector.Readings readings = NONE;
   private boolean isRebuilding;
-  private Journal journal;
   private StatisticsCollector monitor;
 
   @BeforeEach
   void open() throws IOException {
-    var opened = Journal.open(new RealDiskFiles(folder), new UUID(1, 2), List::of);
-    journal = opened.journal();
-    monitor =
-        new StatisticsCollector(
-            () -> map,
-            id -> isRebuilding ? DiskStatus.rebuilding(5) : cluster.disks.get(id).status(),
-            () -> 1000,
-            GRACE,
-            () -> now,
-            journal::append,
-            opened.memory(),
-            () -> readings);
+    monitor = gateway(true, () -> readings);
   }
 
-  @AfterEach
-  void close() throws IOException {
-    journal.close();
+  private StatisticsCollector gateway(boolean leads, Supplier<StatisticsCollector.Readings> counted)
+      throws IOException {
+    return new StatisticsCollector(
+        () -> map,
+        id -> isRebuilding ? DiskStatus.rebuilding(5) : cluster.disks.get(id).status(),
+        index,
+        () -> leads,
+        GRACE,
+        () -> now,
+        counted);
   }
 
-  private FailureStatistics minutes(int count) {
+  /** Lets time pass, and then saves it as a stop does. */
+  private FailureStatistics savedAfterMinutes(int count) throws IOException {
+    minutes(count);
+    monitor.save();
+    return monitor.failureStatistics();
+  }
+
+  private FailureStatistics minutes(int count) throws IOException {
     for (int i = 0; i < count; i++) {
       now = now.plus(Duration.ofMinutes(1));
-      monitor.update();
+      monitor.update(false);
     }
     return monitor.failureStatistics();
   }
 
-  /** Restarts as after a kill: only the journal is left. */
+  /** Restarts as after a kill: only the index is left. */
   private void restart() throws IOException {
-    journal.close();
     readings = NONE;
     open();
   }
 
   @Test
-  void time_passes_for_all_disks_and_shards() {
-    var statistics = minutes(10);
+  void an_idle_day_writes_nothing_and_counts_with_the_next_consistency_check() throws IOException {
+    minutes(24 * 60);
+    assertThat(index.query(new Query.ListReports(""))).isEmpty();
+
+    readings =
+        new StatisticsCollector.Readings(
+            0, NONE.repairs(), List.of(), CHECK.map(last -> last.end(now)));
+    assertThat(minutes(60).diskMillis()).isEqualTo(DISKS * (24 * 60 + 1) * 60_000L);
+  }
+
+  @Test
+  void all_gateways_report_each_outage_once_and_the_repairs_of_all() throws IOException {
+    var ofOther = new AtomicReference<>(NONE);
+    var other = gateway(false, ofOther::get);
+    cluster.disks.values().iterator().next().state = DiskState.OFFLINE;
+    readings = new StatisticsCollector.Readings(3, new Repairer.Totals(1, 0, 0), List.of(), CHECK);
+    ofOther.set(readings);
+    for (int minute = 0; minute < 80; minute++) {
+      minutes(1);
+      other.update(false);
+    }
+
+    var statistics = other.failureStatistics();
+    assertThat(statistics).isEqualTo(monitor.failureStatistics());
+    assertThat(statistics.failedDiskCount()).isOne();
+    assertThat(statistics.meanDowntime()).as("saved each hour").isEqualTo(GRACE.plusHours(1));
+    assertThat(statistics.diskMillis()).isEqualTo(DISKS * 76 * 60_000L);
+    assertThat(statistics.repairCount()).isEqualTo(2);
+  }
+
+  @Test
+  void time_passes_for_all_disks_and_shards() throws IOException {
+    var statistics = savedAfterMinutes(10);
     assertThat(statistics.diskMillis()).isEqualTo(DISKS * 600_000L);
     assertThat(statistics.shardMillis()).isEqualTo(1000 * 600_000L);
     assertThat(statistics.failedDiskCount()).isZero();
@@ -93,7 +133,7 @@ class StatisticsCollectorTest {
     assertThat(minutes(15).failedDiskCount()).isZero();
     assertThat(minutes(1).failedDiskCount()).isEqualTo(1);
     restart();
-    assertThat(minutes(30).failedDiskCount()).isEqualTo(1);
+    assertThat(savedAfterMinutes(30).failedDiskCount()).isEqualTo(1);
     assertThat(monitor.failureStatistics().meanDowntime()).isEqualTo(Duration.ofMinutes(45));
     disk.state = DiskState.UP;
     minutes(1);
@@ -102,7 +142,7 @@ class StatisticsCollectorTest {
   }
 
   @Test
-  void a_disk_that_rebuilds_its_shard_index_has_not_failed() {
+  void a_disk_that_rebuilds_its_shard_index_has_not_failed() throws IOException {
     isRebuilding = true;
     assertThat(minutes(30).failedDiskCount()).isZero();
   }
@@ -120,16 +160,16 @@ class StatisticsCollectorTest {
   @Test
   void a_disk_that_was_removed_from_the_map_is_no_longer_monitored() throws IOException {
     cluster.disks.values().iterator().next().state = DiskState.OFFLINE;
-    minutes(20);
+    savedAfterMinutes(20);
     var downMillis = monitor.failureStatistics().downMillis();
     map = new ClusterMap(map.cluster(), 2, map.disks().subList(1, DISKS), cluster.map.groups());
-    assertThat(minutes(20).downMillis()).isEqualTo(downMillis);
+    assertThat(savedAfterMinutes(20).downMillis()).isEqualTo(downMillis);
     restart();
-    assertThat(monitor.records()).hasSize(1);
+    assertThat(Reports.compute(index, FailureHistory::read).orElseThrow().offline()).isEmpty();
   }
 
   @Test
-  void a_short_outage_is_not_a_failure() {
+  void a_short_outage_is_not_a_failure() throws IOException {
     var disk = cluster.disks.values().iterator().next();
     disk.state = DiskState.OFFLINE;
     minutes(10);
@@ -141,7 +181,8 @@ class StatisticsCollectorTest {
   void repairs_and_damage_add_up_over_restarts() throws IOException {
     for (int life = 0; life < 2; life++) {
       readings =
-          new StatisticsCollector.Readings(3, new Repairer.Totals(1, 30_000, 10_000), List.of());
+          new StatisticsCollector.Readings(
+              3, new Repairer.Totals(1, 30_000, 10_000), List.of(), CHECK);
       minutes(1);
       restart();
     }
@@ -152,29 +193,28 @@ class StatisticsCollectorTest {
   }
 
   @Test
-  void closing_a_monitor_that_never_started_saves_its_statistics() throws IOException {
+  void a_monitor_that_never_started_saves_its_statistics() throws IOException {
     now = now.plus(Duration.ofMinutes(1));
-    monitor.close();
+    monitor.save();
     restart();
     assertThat(monitor.failureStatistics().diskMillis()).isEqualTo(DISKS * 60_000L);
   }
 
   @Test
-  void time_is_not_counted_while_the_clock_jumps() {
+  void time_is_not_counted_while_the_clock_jumps() throws IOException {
     now = now.plus(Duration.ofDays(4000));
-    assertThat(minutes(1).diskMillis()).isZero();
+    assertThat(savedAfterMinutes(1).diskMillis()).isZero();
     now = now.minus(Duration.ofDays(8000));
-    assertThat(minutes(2).diskMillis()).isEqualTo(DISKS * 60_000L);
+    assertThat(savedAfterMinutes(2).diskMillis()).isEqualTo(DISKS * 60_000L);
   }
 
   @Test
   void a_measured_rebuild_survives_a_restart() throws IOException {
     var rebuild = new MeasuredRebuild(DeviceClass.HDD, 1L << 40, Duration.ofHours(3));
-    readings = new StatisticsCollector.Readings(0, NONE.repairs(), List.of(rebuild));
+    readings = new StatisticsCollector.Readings(0, NONE.repairs(), List.of(rebuild), CHECK);
     minutes(1);
     restart();
     minutes(1);
     assertThat(monitor.rebuilds()).isEqualTo(Map.of(DeviceClass.HDD, rebuild));
-    assertThat(monitor.records()).contains(new JournalRecord.Rebuilt(rebuild));
   }
 }

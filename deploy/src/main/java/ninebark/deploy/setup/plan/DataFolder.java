@@ -275,7 +275,8 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
     return root.resolve("disks");
   }
 
-  public Path scrubber() {
+  /** Returns the folder in which release 0.3.0 kept the state of the scrubber. */
+  public Path legacyJournal() {
     return root.resolve("scrubber");
   }
 

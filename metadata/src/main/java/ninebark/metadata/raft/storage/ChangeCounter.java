@@ -39,14 +39,10 @@ public final class ChangeCounter {
         || command instanceof Command.ForgetCompletedUploads
         || command instanceof Command.ForgetTombstones
         || command instanceof Command.SaveLifecycleProgress
-        || (command instanceof Command.SaveReport(var report) && isProgress(report))
+        || (command instanceof Command.SaveReport(var report) && report.isHousekeeping())
         || (command instanceof Command.ChangeReports(var _, var changes)
-            && changes.stream().allMatch(ChangeCounter::isProgress))
+            && changes.stream().allMatch(Report::isHousekeeping))
         || command instanceof Command.SaveReencoding
         || command instanceof Command.RemoveQueuedVersions;
-  }
-
-  private static boolean isProgress(Report report) {
-    return report.name().startsWith(Report.PROGRESS);
   }
 }
