@@ -40,6 +40,23 @@ import org.slf4j.LoggerFactory;
  * the node that receives a shard then reconstructs, verifies and writes it ({@link
  * DiskTask.Reconstruct}). No bytes of shards pass through this class.
  *
+ * <p>An attempt passes through these states, and keeps nothing for the next attempt but its {@link
+ * RepairOutcome}:
+ *
+ * <ol>
+ *   <li><b>Finding a label.</b> Without any, the stripe was deleted or is beyond repair, and the
+ *       attempt ends.
+ *   <li><b>Confirming the loss.</b> Each reported shard is read, and is then intact, missing,
+ *       damaged or unavailable.
+ *   <li><b>Judging suspects</b>, only if shards were reported as wrong. The signatures of all
+ *       shards clear the suspects or single one out, which is reconstructed. If they do neither,
+ *       the attempt ends.
+ *   <li><b>Reconstructing</b> the damaged and then the missing shards, one at a time. Too few
+ *       sources end the attempt, and a result that the witness contradicts leads to the last state.
+ *   <li><b>Finding the wrong shard</b> among all of the stripe. The outcome names it, so the next
+ *       attempt judges it as a suspect.
+ * </ol>
+ *
  * <p>The shape of the stripe is read from the label of any shard. The sources are chosen AZ by AZ,
  * so that few AZs take part. One further shard, the witness, verifies the result with the checksums
  * in its header. So a repair reads no more than k times what it writes. A shard that was reported
