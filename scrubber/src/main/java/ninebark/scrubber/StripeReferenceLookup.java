@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.function.Function;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
-import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.repair.StripeReferenceState;
+import ninebark.scrubber.state.StripeKey;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

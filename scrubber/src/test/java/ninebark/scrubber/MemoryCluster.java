@@ -16,7 +16,7 @@ import java.util.UUID;
 import ninebark.erasure.Codec;
 import ninebark.erasure.Codecs;
 import ninebark.erasure.Scheme;
-import ninebark.scrubber.journal.StripeKey;
+import ninebark.scrubber.state.StripeKey;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import ninebark.erasure.ShardSet;
-import ninebark.scrubber.journal.StripeKey;
-import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.repair.RepairRequests;
+import ninebark.scrubber.state.StripeKey;
+import ninebark.scrubber.state.StripeLoss;
 
 /** A repair queue that always has room and passes each report to a test. */
 public record ReportedLosses(

@@ -7,8 +7,8 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import ninebark.scrubber.journal.CheckTally;
-import ninebark.scrubber.journal.CheckTally.Count;
+import ninebark.scrubber.state.CheckTally;
+import ninebark.scrubber.state.CheckTally.Count;
 
 /** The metrics of the consistency check: totals of what it repairs, and sizes by the last pass. */
 final class CheckMetrics {

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
-import ninebark.scrubber.journal.StripeKey;
+import ninebark.scrubber.state.StripeKey;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.PlacementGroup;

@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.IntStream;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
-import ninebark.scrubber.journal.CheckTally;
-import ninebark.scrubber.journal.StripeKey;
+import ninebark.scrubber.state.CheckTally;
+import ninebark.scrubber.state.StripeKey;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.background.ParallelKeys;
 

@@ -7,7 +7,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ninebark.erasure.ShardSet;
-import ninebark.scrubber.journal.StripeKey;
+import ninebark.scrubber.state.StripeKey;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.GroupId;

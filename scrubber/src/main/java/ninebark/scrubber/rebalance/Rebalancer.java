@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.metadata.CurrentClusterMap;
-import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.state.StripeLoss;
 import ninebark.scrubber.throttle.Parallelism;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;

@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
-import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.state.StripeLoss;
 import ninebark.scrubber.throttle.BackgroundThrottle;
 import ninebark.scrubber.throttle.ShardBatch;
 import ninebark.storagenode.Deadline;

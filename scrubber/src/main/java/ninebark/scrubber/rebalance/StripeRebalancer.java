@@ -32,7 +32,7 @@ import ninebark.metadata.PackUse;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.pack.PackRewrite;
-import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.state.StripeLoss;
 import ninebark.scrubber.throttle.BackgroundThrottle;
 import ninebark.scrubber.throttle.Parallelism;
 import ninebark.storagenode.ClusterMap;

@@ -3,7 +3,7 @@ package ninebark.scrubber.repair;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import ninebark.erasure.ShardSet;
-import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.PlacementGroup;
 

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import ninebark.scrubber.journal.MeasuredRebuild;
+import ninebark.scrubber.state.MeasuredRebuild;
 import ninebark.storagenode.file.DeviceClass;
 
 /**

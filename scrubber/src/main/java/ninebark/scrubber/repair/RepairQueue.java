@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
-import ninebark.scrubber.journal.StripeKey;
-import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.state.StripeKey;
+import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DiskId;
 
 /**

@@ -2,8 +2,8 @@ package ninebark.scrubber.repair;
 
 import java.util.List;
 import ninebark.erasure.ShardSet;
-import ninebark.scrubber.journal.StripeKey;
-import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.state.StripeKey;
+import ninebark.scrubber.state.StripeLoss;
 
 /** Takes stripes that need repair, from all that search for them. Threads: safe. */
 public interface RepairRequests {

@@ -15,7 +15,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import ninebark.erasure.ShardSet;
-import ninebark.scrubber.journal.StripeKey;
+import ninebark.scrubber.state.StripeKey;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;

@@ -2,7 +2,7 @@ package ninebark.scrubber.scrub;
 
 import java.time.Duration;
 import java.time.Instant;
-import ninebark.scrubber.journal.ScrubProgress;
+import ninebark.scrubber.state.ScrubProgress;
 import ninebark.storagenode.background.Backlog;
 
 /**

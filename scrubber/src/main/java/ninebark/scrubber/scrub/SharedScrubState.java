@@ -13,8 +13,8 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
 import ninebark.metadata.Reports;
-import ninebark.scrubber.journal.ReportFormat;
-import ninebark.scrubber.journal.ScrubProgress;
+import ninebark.scrubber.state.ReportFormat;
+import ninebark.scrubber.state.ScrubProgress;
 import ninebark.storagenode.record.RecordCodec;
 
 /**

@@ -26,9 +26,9 @@ import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.MemoryDisk;
-import ninebark.scrubber.journal.CheckTally.Count;
-import ninebark.scrubber.journal.StripeKey;
-import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.state.CheckTally.Count;
+import ninebark.scrubber.state.StripeKey;
+import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DiskState;
 import org.junit.jupiter.api.Test;
 

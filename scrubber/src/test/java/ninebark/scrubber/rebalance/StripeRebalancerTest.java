@@ -39,7 +39,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
-import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Extent;

@@ -19,7 +19,7 @@ import ninebark.metadata.ClusterTasks;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryDisk;
 import ninebark.scrubber.MemoryNodes;
-import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StoredShard;

@@ -3,7 +3,7 @@ package ninebark.scrubber.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import ninebark.scrubber.journal.MeasuredRebuild;
+import ninebark.scrubber.state.MeasuredRebuild;
 import ninebark.storagenode.file.DeviceClass;
 import org.junit.jupiter.api.Test;
 

@@ -13,7 +13,7 @@ import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
-import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.background.ParallelTasks;

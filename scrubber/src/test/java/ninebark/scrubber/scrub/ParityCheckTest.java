@@ -16,9 +16,9 @@ import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.ReportedLosses;
-import ninebark.scrubber.journal.ScrubProgress;
-import ninebark.scrubber.journal.StripeKey;
-import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.state.ScrubProgress;
+import ninebark.scrubber.state.StripeKey;
+import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DiskState;
 import org.junit.jupiter.api.Test;
 

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
-import ninebark.scrubber.journal.ScrubProgress;
+import ninebark.scrubber.state.ScrubProgress;
 import ninebark.scrubber.throttle.ClientLoad;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.GroupId;

@@ -27,7 +27,7 @@ import ninebark.erasure.durability.Nines;
 import ninebark.erasure.durability.Redundancy;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.backend.StorageClasses.StorageClass;
-import ninebark.scrubber.journal.FailureStatistics;
+import ninebark.scrubber.state.FailureStatistics;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;

@@ -19,7 +19,7 @@ import ninebark.deploy.setup.text.Table;
 import ninebark.erasure.durability.JulianYear;
 import ninebark.erasure.durability.Nines;
 import ninebark.erasure.durability.Redundancy;
-import ninebark.scrubber.journal.FailureStatistics;
+import ninebark.scrubber.state.FailureStatistics;
 import ninebark.storagenode.planner.DurabilityConfig;
 import ninebark.storagenode.units.Amounts;
 

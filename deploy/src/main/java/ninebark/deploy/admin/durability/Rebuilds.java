@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.function.Function;
 import ninebark.erasure.Scheme;
-import ninebark.scrubber.journal.MeasuredRebuild;
+import ninebark.scrubber.state.MeasuredRebuild;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskStatus;

@@ -3,7 +3,7 @@ package ninebark.deploy.admin.scrub;
 import java.time.Instant;
 import java.util.stream.Collectors;
 import ninebark.deploy.setup.text.Table;
-import ninebark.scrubber.journal.CheckTally.Count;
+import ninebark.scrubber.state.CheckTally.Count;
 import ninebark.storagenode.units.Amounts;
 
 /** Formats the state of scrubbing, repair and the consistency check for people. */

@@ -30,7 +30,7 @@ import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.fixture.MemoryIndex;
-import ninebark.scrubber.journal.FailureStatistics;
+import ninebark.scrubber.state.FailureStatistics;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;

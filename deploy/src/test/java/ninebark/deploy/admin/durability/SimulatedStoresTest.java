@@ -34,7 +34,7 @@ import ninebark.erasure.durability.AzLoss;
 import ninebark.erasure.durability.FailureRate;
 import ninebark.erasure.durability.LatentCorruption;
 import ninebark.gateway.s3.backend.StorageClasses;
-import ninebark.scrubber.journal.FailureStatistics;
+import ninebark.scrubber.state.FailureStatistics;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;

@@ -1,4 +1,4 @@
-package ninebark.scrubber.journal;
+package ninebark.scrubber.state;
 
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.GroupId;

@@ -2,8 +2,8 @@
  * The scrubber's state and its formats. All of it lies in the index, on a single server as in a
  * cluster, so that every gateway sees the same state and no machine takes any of it away.
  *
- * <p>{@link ninebark.scrubber.journal.FailureHistory} feeds the nines, and {@link
- * ninebark.scrubber.journal.PendingDamage} keeps repairs from being forgotten. The packages {@code
+ * <p>{@link ninebark.scrubber.state.FailureHistory} feeds the nines, and {@link
+ * ninebark.scrubber.state.PendingDamage} keeps repairs from being forgotten. The packages {@code
  * scrub} and {@code check} save their own progress.
  */
-package ninebark.scrubber.journal;
+package ninebark.scrubber.state;

@@ -1,4 +1,4 @@
-package ninebark.scrubber.journal;
+package ninebark.scrubber.state;
 
 import java.time.Instant;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-package ninebark.scrubber.journal;
+package ninebark.scrubber.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package ninebark.scrubber.journal;
+package ninebark.scrubber.state;
 
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 import ninebark.metadata.ReferencePosition;
-import ninebark.scrubber.journal.CheckProgress.Position;
+import ninebark.scrubber.state.CheckProgress.Position;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;

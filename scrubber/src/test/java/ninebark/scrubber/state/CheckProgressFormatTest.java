@@ -1,4 +1,4 @@
-package ninebark.scrubber.journal;
+package ninebark.scrubber.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import ninebark.scrubber.journal.CheckProgress.Position;
+import ninebark.scrubber.state.CheckProgress.Position;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
