@@ -27,8 +27,33 @@ import ninebark.storagenode.StripeId;
 import ninebark.storagenode.record.RecordCodec;
 
 /**
- * The state of the backup in the index, so that each gateway can show and continue it. Threads:
- * safe, unless it belongs to a round.
+ * The state of the backup or of a tier's archive in the index, so that each gateway can show and
+ * continue it.
+ *
+ * <p>The state consists of encrypted rows, which change independently of each other:
+ *
+ * <ul>
+ *   <li>The {@link BackupPlan} exists from {@code backup start} until {@code backup stop}. A tier
+ *       has none.
+ *   <li>A manifest is <i>sent</i> when {@link Sent} records it, which happens before its upload. It
+ *       becomes the <i>head</i> when the round has read it back and saves {@link Written}. After a
+ *       crash in between, the next round either finds the manifest or abandons it. {@link
+ *       BackupWriter} describes how the {@link Role} changes.
+ *   <li>A check is <i>unfinished</i> while it has a cursor, {@link Reading} or {@link Locking}, and
+ *       ends by saving {@link Checked}. {@link Damage} exists from a failed read until a check has
+ *       examined it.
+ *   <li>A folder is {@linkplain #adopted adopted} from the take-over of a chain that was written
+ *       elsewhere until a check has read all its packs. It is {@linkplain #isUnprotected
+ *       unprotected} from the first doubt about its locks until a new chain begins with locks.
+ *   <li>A restore has a {@link RestoreCursor} until it ends.
+ * </ul>
+ *
+ * <p>What protects a folder is stored for each address, so that the backup can return to that
+ * folder. All folders share the results and cursors, which therefore name their address. Work that
+ * began before a move, or that another gateway has overtaken, ends with a {@link
+ * SupersededException}.
+ *
+ * <p>Threads: safe, unless it belongs to a round.
  *
  * @param round present if all changes are conditional on that round not being overtaken
  * @param transaction present within {@link #update}

@@ -13,8 +13,10 @@ import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.ArchiveSource;
 import ninebark.lifecycle.archive.Manifest;
+import ninebark.lifecycle.archive.ManifestChain;
 import ninebark.lifecycle.archive.ManifestSummary;
 import ninebark.lifecycle.archive.ManifestWriter;
+import ninebark.lifecycle.archive.RequestedWork;
 import ninebark.lifecycle.archive.StoredManifest;
 import ninebark.lifecycle.backup.BackupState.Role;
 import ninebark.storagenode.failure.Failures;
@@ -29,6 +31,14 @@ import ninebark.storagenode.provider.Provider;
  * that is behind stops. Before it does, it repeats its last manifest as a <i>notice</i>. That
  * starts a second chain, which the other writer reports, and which makes a restore ask.
  *
+ * <p>So a store has one of three {@linkplain Role roles} in an archive:
+ *
+ * <pre>
+ * WRITER    to LEAVING   when it finds a successor of its head that it has not sent
+ * LEAVING   to EXCLUDED  when its notice is uploaded, or none is needed
+ * any role  to WRITER    by a take-over, which only the operator requests
+ * </pre>
+ *
  * <p>Gateways of the same store are not second writers, but their rounds overlap when the
  * background leader changes during a round. Each change of the index therefore has the condition
  * that no other gateway has recorded a manifest since the round began. Otherwise the round ends, so
@@ -37,8 +47,6 @@ import ninebark.storagenode.provider.Provider;
  * <p>Threads: one.
  */
 final class BackupWriter {
-  /** A deleted version stays at the provider until the next full run has expired. */
-  private static final int FULL_RUNS_PER_RETENTION = 4;
 
   private final ArchiveSource source;
   private final BackupState sharedState;
@@ -117,9 +125,14 @@ final class BackupWriter {
         });
   }
 
-  /** Returns the writer of the last round. */
-  ManifestWriter manifests() {
-    return writer.orElseThrow();
+  /** Returns the chain that the last round has continued. */
+  ManifestChain manifests() {
+    return writer.orElseThrow().chain();
+  }
+
+  /** Returns the work that the next round does in addition, if it continues the same chain. */
+  RequestedWork requested() {
+    return writer.orElseThrow().requested();
   }
 
   private final class Round {
@@ -184,7 +197,7 @@ final class BackupWriter {
       if (head.isPresent() && plan.hasObjectLock()) {
         verifyLock(head.get());
       }
-      var manifest = upload();
+      var result = upload();
       var withheld = hasCaughtUp ? Optional.<Instant>empty() : missing;
       state.update(
           current -> {
@@ -192,9 +205,9 @@ final class BackupWriter {
               current.setRole(plan, Role.WRITER, Optional.empty());
               current.endTakeOver(plan);
             }
-            saveResult(current, manifest, withheld);
+            saveResult(current, result.manifest(), withheld);
           });
-      return manifests().hasMore();
+      return result.hasMore();
     }
 
     /** Takes the archive over, and returns true if it continues after the missing manifest. */
@@ -224,19 +237,21 @@ final class BackupWriter {
     }
 
     /** Writes the changes, and records the locks and the root key that protect them. */
-    private Manifest upload() throws IOException {
+    private ManifestWriter.Result upload() throws IOException {
       boolean beginsChain = manifests().head().isEmpty();
-      var manifest = writeChanges();
+      var result = writeChanges();
       // Not before the upload, because the next round may otherwise continue the old chain.
       if (beginsChain && plan.hasObjectLock()) {
         state.setLocksEnd(
-            plan, new BackupState.LocksEnd(plan.lockedUntil(now).orElseThrow(), manifest.time()));
+            plan,
+            new BackupState.LocksEnd(
+                plan.lockedUntil(now).orElseThrow(), result.manifest().time()));
         state.setUnprotected(plan, false);
       }
       if (!archive.isTier()) {
         state.setKeyVersion(plan, keyVersion);
       }
-      return manifest;
+      return result;
     }
 
     private void saveResult(BackupState current, Manifest manifest, Optional<Instant> withheld)
@@ -397,8 +412,7 @@ final class BackupWriter {
               .findFirst();
       if (successor.isPresent() && !wasTakenOver) {
         var notice =
-            new ManifestWriter(
-                source, provider, state.cipher(), head.map(StoredManifest::manifest));
+            new ManifestChain(source, provider, state.cipher(), head.map(StoredManifest::manifest));
         notice.setKeyVersion(head.orElse(successor.get()).keyVersion());
         notice.setJournal(next -> record(next, List.of()));
         notice.continueAfter(successor.get().time());
@@ -445,7 +459,7 @@ final class BackupWriter {
       if (rival.isPresent() && sent.rival().isEmpty()) {
         state.setRole(plan, Role.WRITER, rival);
         // So the other writer learns of this store, and its manifest does not stay the newest.
-        manifests().requireManifest();
+        requested().requireManifest();
       }
     }
 
@@ -463,9 +477,12 @@ final class BackupWriter {
       }
       var manifests = manifests();
       if (!base.equals(head) || (base.isPresent() && !hasRecords(base.get().manifest()))) {
-        manifests.repair();
+        requested().repair();
       }
       manifests.abandon(abandoned);
+      if (!abandoned.isEmpty()) {
+        requested().requireManifest();
+      }
       int newestKey = state.cipher().newestVersion();
       int baseKey = base.map(StoredManifest::keyVersion).orElse(newestKey);
       manifests.setJournal(next -> beforeUpload(next, baseKey));
@@ -474,7 +491,7 @@ final class BackupWriter {
           manifests.setKeyVersion(baseKey);
           manifests.endKey(now, plan.lockedUntil(now));
         }
-        manifests.requireManifest();
+        requested().requireManifest();
       }
       manifests.setKeyVersion(newestKey);
     }
@@ -514,29 +531,23 @@ final class BackupWriter {
       next.previous().ifPresent(knownManifests::add);
     }
 
-    private Manifest writeChanges() throws IOException {
-      var manifests = manifests();
-      applyCheck(manifests, state.checked(plan));
-      if (source.tier().isEmpty()) {
-        manifests.setKeep(plan.keep());
+    private ManifestWriter.Result writeChanges() throws IOException {
+      applyCheck(state.checked(plan));
+      var result = writer.orElseThrow().write(now, plan.keep(), plan.lockedUntil(now));
+      if (result.damage().isPresent()) {
+        state.reportDamage(plan, result.damage().get(), Optional.empty());
       }
-      var manifest =
-          manifests.write(
-              now, plan.keep().dividedBy(FULL_RUNS_PER_RETENTION), plan.lockedUntil(now));
-      if (manifests.damage().isPresent()) {
-        state.reportDamage(plan, manifests.damage().get(), Optional.empty());
-      }
-      return manifest;
+      return result;
     }
   }
 
-  private void applyCheck(ManifestWriter manifests, Optional<BackupState.Checked> checked) {
+  private void applyCheck(Optional<BackupState.Checked> checked) {
     if (checked.isPresent() && !checked.equals(appliedCheck)) {
       var retired = new HashSet<>(checked.get().damaged());
       retired.addAll(checked.get().sparse());
-      manifests.retire(retired);
+      requested().retire(retired);
       if (checked.get().problemCount() > 0) {
-        manifests.repair();
+        requested().repair();
       }
       appliedCheck = checked;
     }

@@ -18,8 +18,8 @@ import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.Chains;
 import ninebark.lifecycle.archive.DigestCheck;
 import ninebark.lifecycle.archive.Manifest;
+import ninebark.lifecycle.archive.ManifestChain;
 import ninebark.lifecycle.archive.ManifestListing;
-import ninebark.lifecycle.archive.ManifestWriter;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.failure.Failures;
@@ -35,7 +35,7 @@ final class KeptManifests {
   /**
    * A longer time between two manifests counts only this much, so that downtime deletes no history.
    */
-  private static final Duration MAX_STEP = ManifestWriter.IDLE_INTERVAL.multipliedBy(2);
+  private static final Duration MAX_STEP = ManifestChain.IDLE_INTERVAL.multipliedBy(2);
 
   private final Archive archive;
   private final Transcript transcript;

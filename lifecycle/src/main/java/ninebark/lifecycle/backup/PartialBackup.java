@@ -8,7 +8,8 @@ import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveSource;
-import ninebark.lifecycle.archive.ManifestWriter;
+import ninebark.lifecycle.archive.Manifest;
+import ninebark.lifecycle.archive.RequestedWork;
 import ninebark.metadata.Index;
 import ninebark.metadata.StoreTime;
 import ninebark.storagenode.DataCipher;
@@ -115,13 +116,22 @@ public final class PartialBackup {
   }
 
   /**
-   * Writes a manifest if anything has changed, and returns its writer.
+   * Writes a manifest if anything has changed. Returns true if more is waiting.
    *
    * @throws SecondWriterException if another writer has continued the archive
    */
-  public ManifestWriter write(Instant now) throws IOException {
-    boolean _ = writer.write(plan, now);
-    return writer.manifests();
+  public boolean write(Instant now) throws IOException {
+    return writer.write(plan, now);
+  }
+
+  /** Returns the newest manifest, after a round. */
+  public Manifest head() {
+    return writer.manifests().head().orElseThrow();
+  }
+
+  /** Returns the additional work for the round that follows the last one. */
+  public RequestedWork requested() {
+    return writer.requested();
   }
 
   /**

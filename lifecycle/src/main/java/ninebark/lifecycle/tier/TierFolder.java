@@ -13,7 +13,7 @@ import java.util.stream.Gatherers;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.Manifest;
-import ninebark.lifecycle.archive.ManifestWriter;
+import ninebark.lifecycle.archive.ManifestChain;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.lifecycle.archive.TierOptions;
 import ninebark.lifecycle.backup.PartialBackup;
@@ -182,9 +182,9 @@ final class TierFolder implements AutoCloseable {
     }
     memory.acquire();
     try {
-      var writer = backup.write(tiers.clock.instant());
-      offload(writer);
-      return writer.hasMore();
+      boolean hasMore = backup.write(tiers.clock.instant());
+      offload();
+      return hasMore;
     } catch (SecondWriterException excluded) {
       if (setup.mayWrite()) {
         boolean _ = pause();
@@ -229,7 +229,7 @@ final class TierFolder implements AutoCloseable {
     return tiers.updateIfUnchanged(tier, stored -> stored.save(tier.pause()));
   }
 
-  private void offload(ManifestWriter writer) throws IOException {
+  private void offload() throws IOException {
     var offload =
         new Offload(
             tier.name(),
@@ -265,7 +265,7 @@ final class TierFolder implements AutoCloseable {
 
               @Override
               public void onOutdated(BucketId bucket, ObjectKey key) {
-                writer.touch(bucket, key);
+                backup.requested().touch(bucket, key);
               }
             });
     var finished =
@@ -276,13 +276,13 @@ final class TierFolder implements AutoCloseable {
       offloaded = List.of();
       reencodings = finished;
     }
-    var runs = writer.head().orElseThrow().runs();
+    var runs = backup.head().runs();
     // No extent can move until a split of the index is trimmed.
     if (tiers.index.query(new Query.CountUntrimmedPartitions()) == 0
         && offload.run(runs.stream().dropWhile(offloaded::contains).toList())) {
       offloaded = List.copyOf(runs);
     }
-    writer.retireAlso(offload.damaged());
+    backup.requested().retireAlso(offload.damaged());
     damageCount = offload.damaged().isEmpty() ? 0 : Math.min(damageCount + 1, MAX_DOUBLINGS);
     if (damageCount > 0) {
       retry = Deadline.after(setup.interval().multipliedBy(1L << damageCount));
@@ -344,7 +344,7 @@ final class TierFolder implements AutoCloseable {
     if (!tier.isPaused() && isDelayed() && !backup.hasOtherWriter()) {
       if (!nextAnnouncement.left().isPositive() && mayUseFolder()) {
         backup.announce(tiers.clock.instant());
-        nextAnnouncement = Deadline.after(ManifestWriter.IDLE_INTERVAL);
+        nextAnnouncement = Deadline.after(ManifestChain.IDLE_INTERVAL);
       }
       return false;
     }

@@ -48,9 +48,9 @@ public record ArchivedHugeObject(Index index, Archive archive, Manifest manifest
     var provider = new MemoryProvider();
     var cipher = new DataCipher(new byte[RootKeys.KEY_BYTES]);
     var source = new ArchiveSource(new UUID(0, 1), index, stripes, new MemoryIdentities(owner));
-    var manifest =
+    var round =
         new ManifestWriter(source, provider, cipher, Optional.empty())
             .write(Instant.now(), Duration.ofDays(1), Optional.empty());
-    return new ArchivedHugeObject(index, new Archive(provider, cipher), manifest);
+    return new ArchivedHugeObject(index, new Archive(provider, cipher), round.manifest());
   }
 }

@@ -62,6 +62,7 @@ class LargeArchiveTest {
   private final Random random = new Random(1);
   private BucketId bucket;
   private ManifestWriter writer;
+  private ManifestWriter.Result lastRound;
   private Duration mergeInterval = Duration.ofDays(1);
 
   @BeforeEach
@@ -77,13 +78,14 @@ class LargeArchiveTest {
             new ArchiveSource(new UUID(0, 1), index, stripes, new MemoryIdentities(OWNER)),
             provider,
             cipher,
-            head);
-    writer.setLimits(LIMITS);
+            head,
+            LIMITS);
   }
 
   private Manifest round() throws IOException {
     now = now.plusSeconds(30);
-    return writer.write(now, mergeInterval, Optional.empty());
+    lastRound = writer.write(now, mergeInterval.multipliedBy(4), Optional.empty());
+    return lastRound.manifest();
   }
 
   private Content.Striped write(int stripeCount) throws IOException {
@@ -164,7 +166,7 @@ class LargeArchiveTest {
     Manifest manifest;
     do {
       var note = put("note", 1);
-      restart(writer.head());
+      restart(writer.chain().head());
       manifest = round();
       roundCount++;
       assertHas(manifest, "note", note);
@@ -174,7 +176,7 @@ class LargeArchiveTest {
       }
       if (waiting(manifest).contains("film")) {
         assertThat(manifest.hasAllChanges()).isFalse();
-        assertThat(writer.hasMore()).isTrue();
+        assertThat(lastRound.hasMore()).isTrue();
         assertHas(manifest, "film", earlier);
       }
       prune(manifest);
@@ -214,7 +216,7 @@ class LargeArchiveTest {
   @Test
   void a_full_run_continues_after_each_restart_and_delays_no_restore_point() throws IOException {
     var objects = fill();
-    var before = writer.head().orElseThrow().runs();
+    var before = writer.chain().head().orElseThrow().runs();
     now = now.plus(mergeInterval);
 
     int roundCount = 0;
@@ -226,13 +228,13 @@ class LargeArchiveTest {
       index.submit(new Command.DeleteObject(bucket, new ObjectKey(deleted), Precondition.NONE));
       objects.remove(deleted);
       objects.put(changed, put(changed, 1));
-      restart(writer.head());
+      restart(writer.chain().head());
       manifest = round();
       prune(manifest);
 
       assertThat(++roundCount).isLessThanOrEqualTo(15);
       assertThat(manifest.hasAllChanges()).isTrue();
-      assertThat(writer.hasMore()).isEqualTo(manifest.rewrite().isPresent());
+      assertThat(lastRound.hasMore()).isEqualTo(manifest.rewrite().isPresent());
       assertHasExactly(manifest, objects);
     } while (manifest.rewrite().isPresent());
 
@@ -249,7 +251,7 @@ class LargeArchiveTest {
   void a_full_run_that_meets_damage_ends_with_a_whole_catalog(boolean isOwnPartLost)
       throws IOException {
     var objects = fill();
-    var old = writer.head().orElseThrow().runs().getFirst();
+    var old = writer.chain().head().orElseThrow().runs().getFirst();
     now = now.plus(mergeInterval);
     var written = round().rewrite().orElseThrow().written().orElseThrow();
     var lost = new TreeMap<String, byte[]>();
@@ -258,12 +260,12 @@ class LargeArchiveTest {
     }
 
     var manifest = round();
-    assertThat(writer.damage()).isPresent();
+    assertThat(lastRound.damage()).isPresent();
     // Damage that passes must not leave a gap either.
     provider.objects.putAll(lost);
     for (int count = 0; !manifest.hasAllChanges() || manifest.rewrite().isPresent(); count++) {
       assertThat(count).isLessThan(40);
-      restart(writer.head());
+      restart(writer.chain().head());
       manifest = round();
     }
 
@@ -278,7 +280,7 @@ class LargeArchiveTest {
     var manifests = new ArrayList<Manifest>();
     do {
       manifests.add(round());
-    } while (writer.hasMore());
+    } while (lastRound.hasMore());
     var readPacks = new ArrayList<String>();
     provider.observer = readPacks::add;
 
@@ -342,11 +344,11 @@ class LargeArchiveTest {
     assertThat(waiting(first)).containsExactly("film");
     var lost = Collections.max(first.newPacks().entrySet(), Map.Entry.comparingByValue()).getKey();
     provider.objects.remove(ArchiveFormat.name(lost));
-    writer.retire(Set.of(lost));
+    writer.requested().retire(Set.of(lost));
     while (!round().hasAllChanges()) {
-      assertThat(catalogOf(writer.head().orElseThrow())).isEmpty();
+      assertThat(catalogOf(writer.chain().head().orElseThrow())).isEmpty();
     }
-    assertHas(writer.head().orElseThrow(), "film", extents);
+    assertHas(writer.chain().head().orElseThrow(), "film", extents);
     for (var extent : extents) {
       assertThat(uploadCount(extent)).isOne();
     }

@@ -394,7 +394,7 @@ class BackupTest {
     var old = packs(archive);
     var head = archive.manifests().read(archive.manifests().list().moments().getLast(), 0);
     var manifests = new ManifestWriter(source(), provider, cipher, Optional.of(head.manifest()));
-    manifests.retire(old);
+    manifests.requested().retire(old);
     // The second full run no longer references the retired packs.
     for (int i = 0; i < 2; i++) {
       var _ = manifests.write(now, Duration.ZERO, Optional.empty());

@@ -309,8 +309,9 @@ final class SmallStore {
   RestorePointId writeTier(String name, MemoryProvider to) throws IOException {
     now = now.plusSeconds(60);
     var source = new ArchiveSource(id, index, stripes, identities).ofTier(name);
-    var head = new PartialBackup(source, cipher, accessOf(name), to, KEEP).write(now).head();
-    return RestorePointId.of(head.orElseThrow().link()).orElseThrow();
+    var tier = new PartialBackup(source, cipher, accessOf(name), to, KEEP);
+    boolean _ = tier.write(now);
+    return RestorePointId.of(tier.head().link()).orElseThrow();
   }
 
   /** Recovers the whole store from the backup and a tier. */
