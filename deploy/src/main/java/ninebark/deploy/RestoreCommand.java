@@ -38,7 +38,7 @@ final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--take-over",
       description =
-          "With --tier: leave the data there, and make it a tier of this store. The store that wrote it stops doing so.")
+          "With --tier: leave the data there, and make it a tier of this store. The store that wrote it stops doing so. A new store needs 'ninebark recover store' instead.")
   private boolean takesOver;
 
   @Option(names = "--yes", description = "Overwrite without a question.")

@@ -31,7 +31,7 @@ public record RestoreHold(Index index) {
   private static final String LAST_BUCKET = "last-bucket";
   private static final String TIERS = "tier/";
   private static final String LOST_WRITES = "lost-writes/";
-  private static final String RECEIVED = "received/";
+  private static final String NOTES = "notes/";
   private static final String BACKUP_MISSING = "recovery/backup-missing";
   private static final String RESUMED = "recovery/resumed";
   private static final String YES = "yes";
@@ -53,7 +53,7 @@ public record RestoreHold(Index index) {
    * @param scope empty if nothing is held
    * @param isUnfinished true if the last restore is running, was interrupted, or had problems
    * @param identityEpoch epoch of the newest identities that were restored, in the lost store
-   * @param lastBucket highest bucket id of a source that had all buckets of the lost store
+   * @param lastBucket highest bucket id that a recovered index has given out
    * @param restoredTiers tiers whose catalogs are restored completely, so that they may be resumed
    * @param lostWrites the index replicas that have found acknowledged writes to be lost
    */
@@ -178,25 +178,18 @@ public record RestoreHold(Index index) {
     save(ROWS + TIERS + tier, isRestored ? YES : "");
   }
 
-  /**
-   * Returns the text with which the restores of this hold have described what they took from an
-   * archive.
-   *
-   * @param tier empty for the backup
-   */
-  public Optional<String> received(Optional<String> tier) throws IOException {
-    return index.query(new Query.ListReports(receivedRow(tier))).stream()
-        .map(Report::text)
-        .findFirst();
+  /** Returns what a restore has noted under a name, for the later restores of this hold. */
+  public Optional<String> noteOfRestore(String name) throws IOException {
+    return index.query(new Query.ListReports(noteRow(name))).stream().map(Report::text).findFirst();
   }
 
-  public void setReceived(Optional<String> tier, String text) throws IOException {
-    save(receivedRow(tier), text);
+  public void setNoteOfRestore(String name, String text) throws IOException {
+    save(noteRow(name), text);
   }
 
   /** Ends with a slash, so that no name is a prefix of another. */
-  private static String receivedRow(Optional<String> tier) {
-    return ROWS + RECEIVED + tier.orElse("backup") + "/";
+  private static String noteRow(String name) {
+    return ROWS + NOTES + name + "/";
   }
 
   /** Forgets which tiers were restored, because the index was replaced since. */

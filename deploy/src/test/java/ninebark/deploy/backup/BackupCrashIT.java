@@ -158,6 +158,15 @@ class BackupCrashIT {
     return backup("start", "--to", url, "--wait");
   }
 
+  private String recoverFromTier() {
+    return new StoreTiers(data, PROVIDER)
+        .recoverStore(
+            "--tier=" + storageClass + "=" + url,
+            "--key=" + folder.resolve("saved.key"),
+            "--no-backup",
+            "--skip-tier-check");
+  }
+
   private String restore(String... more) {
     return CommandOutput.withExitCode(
         TopCommands.restore(PROVIDER),
@@ -310,10 +319,7 @@ class BackupCrashIT {
     var before = listing();
 
     loseStore();
-    assertThat(
-            killAtEach(
-                "PUT .*|GET .*/packs/.*", () -> restore("--tier", storageClass, "--take-over")))
-        .isPositive();
+    assertThat(killAtEach("PUT .*|GET .*/packs/.*", this::recoverFromTier)).isPositive();
     new StoreTiers(data, PROVIDER).resumeAfterRestore();
     assertEqualTo(before);
     assertThat(killAtEach("GET .*/packs/.*", this::drain)).isPositive();
@@ -328,7 +334,7 @@ class BackupCrashIT {
 
     measure("to the tier", this::offload);
     loseStore();
-    measure("take-over", () -> restore("--tier", storageClass, "--take-over"));
+    measure("take-over", this::recoverFromTier);
     measure("back to the disks", this::drain);
     minio.close();
     assertEqualTo(before);

@@ -233,8 +233,7 @@ class StoreRecoveryTest {
   }
 
   @Test
-  void a_lost_store_returns_exactly_in_one_command_and_harmlessly_with_the_tier_first()
-      throws Exception {
+  void a_lost_store_returns_exactly_in_one_command_and_other_orders_are_refused() throws Exception {
     start("lost", LONG_DAYS);
     var key = saveKey();
     tiers.succeed("add", "COLD", "--to", cold);
@@ -271,12 +270,14 @@ class StoreRecoveryTest {
 
     start("two", SHORT_DAYS);
     assertThat(restore("--from", cold, "--key", key, "--tier", "COLD", "--take-over"))
-        .startsWith("0 ");
-    stop();
-    start("two", SHORT_DAYS);
-    awaitRulesOfAnotherBucket();
-    assertThat(recover("preview")).contains("bucket files: rule drafts: add delete marker, 1 time");
-    assertThat(restore("--from", backup, "--key", key)).startsWith("0 ");
+        .startsWith("1 ")
+        .contains("recover store");
+    assertThat(recover("store", "--tier", "COLD=" + cold, "--key", key))
+        .startsWith("1 ")
+        .contains("--no-backup");
+    assertThat(recover(command)).startsWith("0 ");
+    assertThat(restore("--from", backup, "--key", key)).startsWith("1 ").contains("same sources");
+
     assertThat(versions("files")).isEqualTo(files);
     assertHas("plain", "changed", 5);
     assertThat(s3.getBucketTagging(r -> r.bucket("plain")).tagSet()).hasSize(1);
@@ -322,7 +323,16 @@ class StoreRecoveryTest {
         .startsWith("1 ")
         .contains("used the backup instead", "files/later (version null): not restored");
     assertHas("files", "saved", 1);
-    assertThat(recover("store", "--tier", "COLD=" + cold, "--key", key, "--skip-tier-check"))
+    assertThat(
+            recover(
+                "store",
+                "--from",
+                backup,
+                "--tier",
+                "COLD=" + cold,
+                "--key",
+                key,
+                "--skip-tier-check"))
         .startsWith("0 ")
         .contains("It was not read");
   }
@@ -480,7 +490,8 @@ class StoreRecoveryTest {
     stop();
 
     start("second", LONG_DAYS);
-    assertThat(recover("store", "--tier", "COLD=" + cold, "--key", saved)).startsWith("0 ");
+    assertThat(recover("store", "--tier", "COLD=" + cold, "--key", saved, "--no-backup"))
+        .startsWith("0 ");
     assertLockedVersionsNeedNoProvider();
   }
 

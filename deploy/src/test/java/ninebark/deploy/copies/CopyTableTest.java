@@ -520,21 +520,12 @@ class CopyTableTest {
     assertAsDocumented("remote tier", before, first.facts(BUCKET));
 
     var second = new Site("second", yaml);
-    for (var name : classes) {
-      var restore =
-          List.of(
-              "--from",
-              provider.link.address() + "/tiers/" + name,
-              "--tier",
-              name,
-              "--take-over",
-              "--key",
-              key,
-              "--data",
-              "" + second.data);
-      assertThat(CommandOutput.withExitCode(TopCommands.restore(BOTH_KEYS), restore))
-          .startsWith("0 ");
-    }
+    var sources = new ArrayList<>(List.of("--key", key, "--no-backup", "--skip-tier-check"));
+    classes.forEach(
+        name ->
+            sources.add("--tier=%s=%s/tiers/%s".formatted(name, provider.link.address(), name)));
+    assertThat(new StoreTiers(second.data, BOTH_KEYS).recoverStore(sources.toArray(String[]::new)))
+        .startsWith("0 ");
     assertThat(before.differences(second.facts(BUCKET)))
         .as("only the version that no rule selects is missing, and restores are not kept")
         .allMatch(difference -> List.of("empty", "restored").contains(difference.kind()));

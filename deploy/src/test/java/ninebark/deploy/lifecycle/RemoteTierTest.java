@@ -603,7 +603,7 @@ class RemoteTierTest {
 
     start("second", YAML);
     assertThat(tiers.run("add", "COLD", "--to", url)).startsWith("1 ").contains("recover store");
-    assertThat(restore("--from", url, "--key", key, "--tier", "COLD", "--take-over"))
+    assertThat(tiers.recoverStore("--tier", "COLD=" + url, "--key", key, "--no-backup"))
         .startsWith("0 ");
     tiers.resumeAfterRestore();
     offloadToKnownTier("new");

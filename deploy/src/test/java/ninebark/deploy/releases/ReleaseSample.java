@@ -185,13 +185,7 @@ public final class ReleaseSample implements AutoCloseable {
     var data = folder.resolveSibling("restored");
     var store = TestStore.start(data, settings());
     try {
-      CommandOutput.succeed(
-          TopCommands.restore(BOTH_KEYS),
-          "--from=" + url("tier"),
-          "--tier=GLACIER_IR",
-          "--take-over",
-          "--key=" + file("saved.key"),
-          "--data=" + data);
+
       restoreBackup(data);
       return store;
     } catch (AssertionError failed) {
@@ -200,11 +194,13 @@ public final class ReleaseSample implements AutoCloseable {
     }
   }
 
-  /** Restores the backup into the running store with this data folder. */
+  /** Restores the backup and the tier into the running store with this data folder. */
   void restoreBackup(Path data) {
     CommandOutput.succeed(
-        TopCommands.restore(BOTH_KEYS),
+        TopCommands.recover(BOTH_KEYS),
+        "store",
         "--from=" + url("backup"),
+        "--tier=GLACIER_IR=" + url("tier"),
         "--key=" + file("saved.key"),
         "--data=" + data);
   }

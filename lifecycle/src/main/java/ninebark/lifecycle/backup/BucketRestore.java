@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.Manifest;
 import ninebark.lifecycle.archive.StoreSettings;
@@ -150,16 +151,38 @@ record BucketRestore(
     if (!order.hasSettingsOf(saved.bucket())) {
       restoreSettings(bucket, request, order.origin().isPresent());
     }
-    var held = order.after(saved.bucket(), isWhole, transcript.problemCount() == problemCount);
-    if (held.isPresent()) {
-      hold().hold(bucket.id(), held.get());
-    }
+    record(bucket, order.after(saved.bucket(), isWhole, transcript.problemCount() == problemCount));
     if (saved.bucket().isReplicated() && !bucket.isReplicated()) {
       transcript.note(describe("was replicated; to go on, run 'ninebark replicate start'"));
     }
     if (saved.bucket().hasOrigin() || saved.bucket().isCopying()) {
       transcript.problem(
           describe("its migration was not finished, so some objects are only in the old store"));
+    }
+  }
+
+  /** Like {@link #finish}, for a tier if the primary archive supplies the bucket's settings. */
+  void finishWithoutSettings(
+      Bucket bucket, RestoreRequest request, SourceOrder order, boolean isWhole)
+      throws IOException {
+    record(bucket, order.after(saved.bucket(), isWhole, false));
+    var changed =
+        order.hasSettingsOf(saved.bucket()) ? Set.<String>of() : differences(bucket).keySet();
+    if (!changed.isEmpty()) {
+      transcript.note(
+          describe(
+              "the tier has other settings (%s), which may be newer, and are not restored. Check them before clients can reach the store. To take them, together with all versions in the tier: ninebark backup restore s3://%s --from %s --tier %s --overwrite"
+                  .formatted(
+                      String.join(", ", changed),
+                      bucket.name(),
+                      request.from(),
+                      request.tier().orElseThrow())));
+    }
+  }
+
+  private void record(Bucket bucket, Optional<HeldBucket> held) throws IOException {
+    if (held.isPresent()) {
+      hold().hold(bucket.id(), held.get());
     }
   }
 

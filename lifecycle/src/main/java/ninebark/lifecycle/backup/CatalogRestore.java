@@ -17,7 +17,7 @@ final class CatalogRestore {
   private final RestoreSource.Point point;
   private final RestoreDecision decision;
   private final RestoreRequest request;
-  private final Leftovers leftovers;
+  private final RestoreAttempt attempt;
   private final Transcript transcript;
   private final Catalog catalog;
   private final RestoreCursor cursor;
@@ -37,14 +37,14 @@ final class CatalogRestore {
     this.transcript = transcript;
     archive = source.archive();
     request = decision.request();
-    leftovers = shared.leftovers();
+    attempt = shared.attempt();
     catalog =
         new Catalog(
             archive,
             point.manifest().runs(),
             damage -> {
               transcript.problem(damage);
-              leftovers.fallBack();
+              attempt.fallBack();
             });
     var places = new VersionOrder(target.index(), archive, point.manifest(), point.isOwn());
     cursor = new RestoreCursor(source.state(), point.manifest(), request, transcript);
@@ -62,16 +62,11 @@ final class CatalogRestore {
             transcript);
   }
 
-  /**
-   * @param followsFailedBackup true for a tier that supplies what the backup could not, and with it
-   *     what was deleted in between
-   */
-  void restore(StoreSettings.OfBucket saved, boolean followsFailedBackup)
-      throws IOException, InterruptedException {
+  void restore(StoreSettings.OfBucket saved) throws IOException, InterruptedException {
     var name = saved.bucket().name();
     boolean isNameHere = target.index().findBucket(name.value()).isPresent();
     switch (decision.bucket(saved.bucket().id(), isNameHere)) {
-      case RESTORE -> restoreBucket(saved, followsFailedBackup);
+      case RESTORE -> restoreBucket(saved);
       case DELETED_LATER -> transcript.note("bucket %s: was deleted later".formatted(name));
       case NOT_IN_NEWER_BACKUP ->
           transcript.problem(
@@ -82,7 +77,7 @@ final class CatalogRestore {
     }
   }
 
-  private void restoreBucket(StoreSettings.OfBucket saved, boolean followsFailedBackup)
+  private void restoreBucket(StoreSettings.OfBucket saved)
       throws IOException, InterruptedException {
     var id = saved.bucket().id();
     var manifest = point.manifest();
@@ -96,16 +91,19 @@ final class CatalogRestore {
     var here = prepared.get();
     long problemCount = transcript.problemCount();
     var order = bucket.order(here, manifest, request);
-    leftovers.enter(here.id());
-    if (decision.vouchesFor(id, order, leftovers.hasSource(here.id()))) {
-      leftovers.add(
-          here.id(), new Leftovers.Source(archive, request.tier(), manifest, id, point.isOwn()));
-    }
+
     if (decision.suppliesVersions(order)) {
-      if (followsFailedBackup) {
-        leftovers.mark(here.id());
-      }
-      long addedCount = versions.restoreInto(here, order);
+      // A tier supplies what the backup could not, and with it what was deleted in between.
+      boolean mayBeOlder =
+          decision
+              .primary()
+              .filter(primary -> primary.isBackup() && primary.has(id))
+              .filter(
+                  backup ->
+                      order.mayPredate(SourceOrder.positionOf(backup.manifest(), saved.bucket())))
+              .isPresent();
+      long addedCount =
+          versions.restoreInto(here, order, mayBeOlder ? attempt::fallBack : () -> {});
       if (addedCount > 0) {
         reportIfPossiblyDeleted(here, order, Amounts.count(addedCount, "version"));
       }
@@ -113,16 +111,11 @@ final class CatalogRestore {
       transcript.note("bucket %s: has nothing newer".formatted(here.name()));
       versions.repairIn(here);
     }
-    switch (decision.settings(id, here.documents().contains(BucketRestore.RESTORING))) {
-      case RESTORE -> {
-        boolean isWhole = transcript.problemCount() == problemCount && manifest.hasAllChanges();
-        bucket.finish(here, request, order, isWhole);
-      }
+    boolean isWhole = transcript.problemCount() == problemCount && manifest.hasAllChanges();
+    switch (decision.settings(id)) {
+      case RESTORE -> bucket.finish(here, request, order, isWhole);
+      case OF_PRIMARY -> bucket.finishWithoutSettings(here, request, order, isWhole);
       case LOST -> {}
-      case POSSIBLY_REVOKED ->
-          transcript.problem(
-              "bucket %1$s: has no settings, because the backup has supplied none and the tier's settings may contain a revoked policy. If the restore of the backup was interrupted, repeat it. To accept the tier's settings, together with its versions that were deleted later: ninebark backup restore s3://%1$s --from %2$s --tier %3$s. Whether you accept them or not, finish with: ninebark lifecycle tier resume %3$s"
-                  .formatted(here.name(), request.from(), request.tier().orElseThrow()));
     }
   }
 
@@ -134,8 +127,7 @@ final class CatalogRestore {
               .formatted(here.name(), added));
     }
     // A tier that looks newer may have been written while the clock was ahead.
-    if (decision.backup() != RestoreDecision.BackupAge.NONE && order.isOfUnknownAge()) {
-      leftovers.mark(here.id());
+    if (decision.backup().isPresent() && order.isOfUnknownAge()) {
       transcript.problem(
           "bucket %s: the tier has added %s that the backup lacks, and that your clients had probably deleted if the tier is the older source. Only dates could show which is older, so look at the bucket before you resume"
               .formatted(here.name(), added));

@@ -46,14 +46,6 @@ final class IdentityRestore {
     }
   }
 
-  void reportLeftovers() throws IOException {
-    for (var name : new TreeSet<>(store.export().keySet())) {
-      if (!saved.containsKey(name)) {
-        transcript.problem(Leftovers.describe(name));
-      }
-    }
-  }
-
   void restore(boolean overwrites) throws IOException {
     var here = store.export();
     var wanted = new ArrayList<String>();

@@ -18,6 +18,8 @@ import ninebark.storagenode.provider.ProviderAccess;
  * @param restorePoints the operator's choices, for the archives that do not show which of their
  *     restore points is the right one
  * @param skipsTierData true if the data that stays in tiers is not read, and so not verified
+ * @param hasNoBackup true if the operator says that there is no backup, so that a tier supplies the
+ *     users and settings
  */
 public record RecoveryRequest(
     Optional<ProviderAccess> backup,
@@ -25,14 +27,15 @@ public record RecoveryRequest(
     Optional<Instant> moment,
     List<String> rootKey,
     List<RestorePointId> restorePoints,
-    boolean skipsTierData) {
+    boolean skipsTierData,
+    boolean hasNoBackup) {
   /** Returns the request with one more choice. */
   public RecoveryRequest withRestorePoint(RestorePointId id) {
     var all = Stream.concat(restorePoints.stream(), Stream.of(id)).toList();
-    return new RecoveryRequest(backup, tiers, moment, rootKey, all, skipsTierData);
+    return new RecoveryRequest(backup, tiers, moment, rootKey, all, skipsTierData, hasNoBackup);
   }
 
-  RestoreScope scope() {
+  private RestoreScope scope() {
     return new RestoreScope(moment, Optional.empty(), "");
   }
 

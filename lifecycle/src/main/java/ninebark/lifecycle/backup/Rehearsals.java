@@ -177,7 +177,7 @@ public record Rehearsals(RestoreTarget live, Provider.Connector providers, Place
       Transcript transcript)
       throws IOException, InterruptedException {
     long began = System.nanoTime();
-    var manifest = restore.run(sample);
+    var manifest = restore.run(sample).orElseThrow();
     var elapsed = Duration.ofNanos(System.nanoTime() - began);
     if (manifest.time().isBefore(written)) {
       transcript.problem(

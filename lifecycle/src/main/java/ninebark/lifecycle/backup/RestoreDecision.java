@@ -1,5 +1,6 @@
 package ninebark.lifecycle.backup;
 
+import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.lifecycle.archive.Manifest;
@@ -11,33 +12,21 @@ import ninebark.metadata.RestoreHold;
  * versions. Pure; {@link StoreRestore} gathers the facts and carries the decision out.
  *
  * <p>A recovery can have several <em>sources</em>, which show the lost store at different moments:
- * the index that was recovered from the disks, the backup, and the catalog of each remote tier. A
- * restore only adds and never removes, so an older source would bring back what was deleted after
- * it. An <em>earlier</em> source is one that was restored before this archive, although its
- * contents may be newer. The {@link RestoreHold}, which lasts until the operator resumes the store,
- * remembers how new those sources were.
+ * the index that was recovered from the disks, the backup, and the catalog of each remote tier.
+ * They are restored in that order. The {@link PrimaryArchive} alone supplies users and settings.
+ * The other tiers only add versions, and the buckets that it lacks. {@link RestoreAttempt} refuses
+ * the commands that would mix sources in another way.
  *
- * <p><b>A deleted user returns</b> only if the restore point still has the user, and {@link
- * #identities} answers {@code ADD_MISSING} or {@code REPLACE}. That requires the restore of a whole
- * store, and one of two situations; the method lists the exceptions.
+ * <p><b>A deleted user returns</b> only if the restore point of the primary archive still has the
+ * user, and the command restores a whole store. A recovered index takes users only from an archive
+ * whose identities are newer than its own, unless the operator has asked for exactly this archive:
+ * by naming a moment or a restore point, or by {@code --overwrite} without {@code --take-over}.
  *
- * <ol>
- *   <li>The store has no {@linkplain #hasEarlierSource earlier source} with which to compare the
- *       archive. Either the store is new, or the operator has asked for exactly this archive: by
- *       naming a moment or a restore point, or by {@code --overwrite} without {@code --take-over}.
- *       All users of the restore point then return.
- *   <li>The archive's identities are newer than those of all earlier sources, and the user was
- *       deleted after the archive was written.
- * </ol>
- *
- * <p>A user who has returned stays even if a newer source lacks that user. The restore then names
- * the user, so that the operator can repeat the deletion.
- *
- * @param earlier the hold as the earlier sources have left it
+ * @param earlier the hold as a recovered index or an earlier attempt has left it
  * @param recreated the archive's buckets that earlier sources have recreated here; empty unless the
  *     request {@linkplain RestoreRequest#mergesSources merges sources}
- * @param followsSeparateBackup true for a tier if an earlier command of this hold has restored the
- *     backup, or has begun to
+ * @param primary empty if this archive is the primary one
+ * @param finished the time at which the restore point was finished
  * @param identityEpoch of the restore point; it rises with each change of the identities
  */
 record RestoreDecision(
@@ -45,10 +34,10 @@ record RestoreDecision(
     Store store,
     RestoreHold.State earlier,
     Set<BucketId> recreated,
-    BackupAge backup,
-    boolean followsSeparateBackup,
+    Optional<PrimaryArchive> primary,
     Search search,
     Records records,
+    Instant finished,
     long identityEpoch) {
 
   /** This store's own uploads to the archive, according to its index. */
@@ -87,19 +76,6 @@ record RestoreDecision(
     }
   }
 
-  /** The date of the backup that the same command has restored, compared with that of this tier. */
-  enum BackupAge {
-    /** The command has restored no backup before this archive. */
-    NONE,
-    NOT_NEWER,
-    /** An intruder may have put an earlier state of the tier back, because a tier has no locks. */
-    NEWER;
-
-    static BackupAge of(Optional<Manifest> backup, Manifest tier) {
-      return backup.map(it -> tier.finished().isBefore(it.time()) ? NEWER : NOT_NEWER).orElse(NONE);
-    }
-  }
-
   /** The outcome of the search for the restore point. */
   enum Search {
     CLEAN,
@@ -127,8 +103,8 @@ record RestoreDecision(
     IGNORE,
     /** Those that the store lacks are named, and the operator decides. */
     REPORT_MISSING,
-    /** They are lost, and only a source that is at least as new may supply them later. */
-    EXCLUDE_OLDER,
+    /** They are not restored, but the operator learns that the store's identities are outdated. */
+    REPORT_NEWER,
     /** Those that the store lacks are added. */
     ADD_MISSING,
     /**
@@ -157,9 +133,9 @@ record RestoreDecision(
     /** The archive has lost them. */
     LOST,
     /**
-     * The backup has supplied none, and those of the tier may be older, so the operator decides.
+     * The primary archive has the bucket. A tier does not even replace settings that it has lost.
      */
-    POSSIBLY_REVOKED
+    OF_PRIMARY
   }
 
   /** Returns what the archive may do to the identities. The first rule that applies decides. */
@@ -170,12 +146,12 @@ record RestoreDecision(
     if (store == Store.LIVE) {
       return Identities.REPORT_MISSING;
     }
-    if (records == Records.ALL_LOST) {
-      return Identities.IGNORE;
+    if (primary.isPresent()) {
+      long restored = Math.max(earlier.identityEpoch(), primary.get().settings().identityEpoch());
+      return identityEpoch > restored ? Identities.REPORT_NEWER : Identities.IGNORE;
     }
-    if (mayPredateBackup() && earlier.identityEpoch() <= 0) {
-      // The backup's epoch is unknown if its settings are lost, so dates or the operator decide.
-      return backup == BackupAge.NEWER ? Identities.IGNORE : Identities.REPORT_MISSING;
+    if (records != Records.INTACT) {
+      return Identities.IGNORE;
     }
     if (store == Store.RECOVERED && search == Search.FELL_BACK && recreated.isEmpty()) {
       // The archive may have been set back to an earlier store, whose epochs mean nothing here.
@@ -184,19 +160,8 @@ record RestoreDecision(
     if (hasEarlierSource() && identityEpoch <= earlier.identityEpoch()) {
       return Identities.IGNORE;
     }
-    if (records == Records.IDENTITIES_LOST) {
-      return Identities.EXCLUDE_OLDER;
-    }
-    return hasEarlierSource() || request.overwrites() ? Identities.REPLACE : Identities.ADD_MISSING;
-  }
 
-  /**
-   * Returns true for a tier that must not replace the users and settings that the backup has lost,
-   * because they may have been revoked in between. Either the tier is older than the backup, or the
-   * backup's date is unknown because an earlier command has restored it.
-   */
-  private boolean mayPredateBackup() {
-    return backup == BackupAge.NEWER || (followsSeparateBackup && request.takesOver());
+    return hasEarlierSource() || request.overwrites() ? Identities.REPLACE : Identities.ADD_MISSING;
   }
 
   /**
@@ -204,7 +169,7 @@ record RestoreDecision(
    * Only then can their epochs and bucket ids be compared.
    */
   private boolean hasEarlierSource() {
-    return store == Store.RECOVERED || backup != BackupAge.NONE || !recreated.isEmpty();
+    return store == Store.RECOVERED || !recreated.isEmpty();
   }
 
   /**
@@ -213,47 +178,34 @@ record RestoreDecision(
    */
   BucketFate bucket(BucketId id, boolean isNameHere) {
     if (!recreated.contains(id)) {
-      if (hasEarlierSource() && id.value() <= earlier.lastBucket()) {
+      if (((hasEarlierSource() || backup().isPresent()) && id.value() <= earlier.lastBucket())
+          || primary.filter(it -> it.hasOutlived(id)).isPresent()) {
         return BucketFate.DELETED_LATER;
       }
-      if (backup == BackupAge.NEWER) {
+      // An intruder may have put an earlier state of the tier back, because a tier has no locks.
+      if (backup().filter(it -> finished.isBefore(it.time())).isPresent()) {
         return BucketFate.NOT_IN_NEWER_BACKUP;
       }
     }
     return store == Store.LIVE && !isNameHere ? BucketFate.NOT_IN_LIVE_STORE : BucketFate.RESTORE;
   }
 
-  /**
-   * Returns what the archive may do to the settings of a bucket.
-   *
-   * @param lacksSettings true if no source has supplied any yet. If a newer backup has lost them,
-   *     the tier may have a revoked policy
-   */
-  Settings settings(BucketId id, boolean lacksSettings) {
+  /** Returns what the archive may do to the settings of a bucket. */
+  Settings settings(BucketId id) {
     if (records == Records.ALL_LOST) {
       return Settings.LOST;
     }
-    boolean areLostInBackup = recreated.contains(id) && lacksSettings;
-    return areLostInBackup && mayPredateBackup() ? Settings.POSSIBLY_REVOKED : Settings.RESTORE;
+    boolean isOfPrimary = recreated.contains(id) && primary.filter(it -> it.has(id)).isPresent();
+    return isOfPrimary ? Settings.OF_PRIMARY : Settings.RESTORE;
+  }
+
+  /** Returns the restore point of the backup that the command has restored before this tier. */
+  Optional<Manifest> backup() {
+    return primary.filter(PrimaryArchive::isBackup).map(PrimaryArchive::manifest);
   }
 
   /** Returns true if the archive may add the versions that a bucket lacks. */
   boolean suppliesVersions(SourceOrder order) {
     return !order.isObsolete() || request.overwrites();
-  }
-
-  /**
-   * Returns true if a version in this archive belongs in the bucket, and so is none of the {@link
-   * Leftovers}. A tier may still have what was deleted before the restore point of the backup.
-   *
-   * @param hasOtherSource true if another archive of this command vouches for the bucket
-   */
-  boolean vouchesFor(BucketId id, SourceOrder order, boolean hasOtherSource) {
-    if (backup == BackupAge.NONE) {
-      return true;
-    }
-    return hasOtherSource
-        ? !order.isObsolete() && !order.isOfUnknownAge()
-        : backup == BackupAge.NOT_NEWER && id.value() > earlier.lastBucket();
   }
 }

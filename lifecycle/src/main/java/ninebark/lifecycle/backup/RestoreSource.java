@@ -48,7 +48,7 @@ final class RestoreSource {
 
   /**
    * @param choices the restore points that the operator has chosen for the archives of a recovery.
-   *     They count only where the search asks or fails
+   *     They count only where the search asks or fails, or where they continue an earlier attempt
    */
   RestoreSource(
       RestoreTarget target,
@@ -81,6 +81,10 @@ final class RestoreSource {
             request.tier());
   }
 
+  RestoreRequest request() {
+    return request;
+  }
+
   Archive archive() {
     return archive;
   }
@@ -109,8 +113,15 @@ final class RestoreSource {
         : RestoreDecision.Uploads.UNCONFIRMED;
   }
 
-  Point find(RestoreScope scope, Consumer<String> notes, Consumer<String> problems)
+  Point find(RestoreScope wanted, Consumer<String> notes, Consumer<String> problems)
       throws IOException {
+    var earlier = RestoreAttempt.earlierPoint(target.index(), request);
+    var scope =
+        choices.stream()
+            .filter(id -> earlier.equals(Optional.of(id.toString())))
+            .findFirst()
+            .map(wanted::withRestorePoint)
+            .orElse(wanted);
     var own = ownHead();
     Point found;
     try {

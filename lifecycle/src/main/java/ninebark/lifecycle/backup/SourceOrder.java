@@ -17,9 +17,9 @@ import ninebark.metadata.ReplayedWrites;
  * recovery. Pure.
  *
  * <p>The snapshot of the index, the backup and the tiers show a bucket at different moments. The
- * newer source wins, whichever is restored first. All of them follow the bucket's change feed, so
- * its numbers say which source is newer. Dates decide only where there are no such numbers. If the
- * evidence is contradictory, nothing is replaced and the restore names the object.
+ * newer source wins. All of them follow the bucket's change feed, so its numbers say which source
+ * is newer. Dates decide only where there are no such numbers. If the evidence is contradictory,
+ * nothing is replaced and the restore names the object.
  *
  * @param origin empty if the bucket's content is not from a recovery of the archive's store, or if
  *     the operator asked for a certain bucket or moment; the archive then only adds what is missing
@@ -86,9 +86,14 @@ record SourceOrder(
         .isPresent();
   }
 
-  /** Returns true if the bucket is being recovered, but no source so far had all its versions. */
-  boolean lacksCompleteSource() {
-    return origin.filter(known -> known.complete().equals(Position.NONE)).isPresent();
+  /** Returns true for a backup of which the bucket has not received all versions yet. */
+  boolean isUnfinishedBackup() {
+    return !isTier && origin.filter(known -> position.isAfter(known.complete())).isPresent();
+  }
+
+  /** Returns true unless the change feed shows that the archive has all changes of a position. */
+  boolean mayPredate(Position other) {
+    return !position.isComparableBySequence(other) || other.isAfter(position);
   }
 
   /** Returns true if the bucket has received these settings or newer settings. */
@@ -133,18 +138,20 @@ record SourceOrder(
    * Returns the record of the hold after the archive was restored; empty if it stays as it is.
    *
    * @param isWhole true if no version of the archive is missing
-   * @param hasAllSettings false if a setting could not be read. A repetition then restores the
-   *     settings again, but an older source still does not
+   * @param hasAllSettings false if the archive has not supplied all its settings, so that a
+   *     repetition tries again
    */
   Optional<HeldBucket> after(Bucket saved, boolean isWhole, boolean hasAllSettings) {
-    long settingsEpoch = hasAllSettings ? saved.epoch() : saved.epoch() - 1;
+
     return origin
         .map(
             known ->
                 new Origin(
                     known.id(),
                     Optional.of(saved.created()),
-                    Math.max(known.settingsEpoch(), settingsEpoch),
+                    hasAllSettings
+                        ? Math.max(known.settingsEpoch(), saved.epoch())
+                        : known.settingsEpoch(),
                     isWhole && isNewer() ? position : known.newest(),
                     isWhole && !isTier && position.isAfter(known.complete())
                         ? position

@@ -2,13 +2,12 @@ package ninebark.lifecycle.backup;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException;
-import ninebark.lifecycle.archive.Manifest;
 import ninebark.metadata.RestoreHold;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.provider.Provider;
@@ -22,13 +21,21 @@ import ninebark.storagenode.units.Amounts;
  *   <li>The tiers are taken over, so that their storage classes exist and no other store prunes
  *       them. Their versions are not restored yet.
  *   <li>The backup is restored. It alone knows all versions of a key, their order, and what was
- *       deleted. Data that is intact in a tier stays there.
+ *       deleted. It supplies the users and settings. Data that is intact in a tier stays there.
  *   <li>The catalogs of the tiers add what is newer than the backup, or what it could not deliver.
+ *       The newest tier comes first, so that it is the {@link PrimaryArchive} if there is no
+ *       backup.
  * </ol>
  *
  * <p>Each step is idempotent, so an interrupted recovery is simply repeated. Threads: one.
  */
 final class StoreRecovery implements AutoCloseable {
+  /** The epoch of the identities counts first, because no wrong clock can affect it. */
+  private static final Comparator<PrimaryArchive> NEWEST_FIRST =
+      Comparator.<PrimaryArchive>comparingLong(tier -> tier.settings().identityEpoch())
+          .thenComparing(tier -> tier.manifest().time())
+          .reversed();
+
   private final RestoreTarget target;
   private final Provider.Connector providers;
   private final RecoveryRequest request;
@@ -60,7 +67,7 @@ final class StoreRecovery implements AutoCloseable {
     var plan = new BackupState(target.index(), target.cipher()).plan();
     // A recovered index still knows the address and the access key of its backup.
     var ownBackup =
-        hold.state().covers(RestoreHold.Scope.DISKS)
+        hold.state().covers(RestoreHold.Scope.DISKS) && !request.hasNoBackup()
             ? plan.map(BackupPlan::access)
             : Optional.<ProviderAccess>empty();
     var backup = request.backup().or(() -> ownBackup);
@@ -68,18 +75,25 @@ final class StoreRecovery implements AutoCloseable {
       transcript.note("Found no backup and no tier to recover from; see --from and --tier.");
       return;
     }
-    if (backup.isEmpty() && plan.isEmpty()) {
+    if (backup.isPresent()) {
+      open(backup.get(), Optional.empty());
+    }
+    for (var tier : new TreeMap<>(request.tiers()).entrySet()) {
+      open(tier.getValue(), Optional.of(tier.getKey()));
+    }
+    var attempt =
+        new RestoreAttempt(
+            target, restores.stream().map(StoreRestore::source).toList(), request.hasNoBackup());
+    if (backup.isEmpty() && plan.isEmpty() && !request.hasNoBackup()) {
       transcript.note("No backup is known. If the store had one, repeat the command with --from.");
     }
     var copies = new TierCopies(!request.skipsTierData());
-    var leftovers = new Leftovers(target.index(), request.scope(), transcript);
-    var shared = new SharedRestoreState(copies, leftovers, RestoreSample.all());
-    var tiers = takeOverTiers(copies);
-    Optional<Manifest> ofBackup = Optional.empty();
+    var shared = new SharedRestoreState(copies, attempt, RestoreSample.all());
+    var tiers = takeOverTiers(copies, backup.isEmpty() && attempt.fillsNewStore());
+    Optional<PrimaryArchive> primary = Optional.empty();
     if (backup.isPresent()) {
       transcript.note("The backup at " + backup.get() + ":");
-      var restore = restore(backup.get(), Optional.empty());
-      ofBackup = Optional.of(restore.run(shared, Optional.empty()));
+      primary = restores.getFirst().run(shared, primary);
       if (copies.damagedCount() > 0) {
         transcript.note(
             "Found %s damaged in a tier, and used the backup instead. Replace the access key of the tier's provider."
@@ -89,12 +103,11 @@ final class StoreRecovery implements AutoCloseable {
     }
     // A backup has the whole state of an earlier moment, and a tier could only add later changes.
     if (backup.isEmpty() || request.moment().isEmpty()) {
-      for (var tier : tiers.entrySet()) {
-        transcript.note("The tier " + tier.getKey() + ":");
-        tier.getValue().run(shared, ofBackup);
+      for (var tier : tiers) {
+        transcript.note("The tier " + tier.source().request().tier().orElseThrow() + ":");
+        primary = tier.run(shared, primary);
       }
     }
-    leftovers.report();
     for (var id : request.restorePoints()) {
       if (restores.stream().noneMatch(restore -> restore.source().hasUsed(id))) {
         transcript.problem(
@@ -102,17 +115,21 @@ final class StoreRecovery implements AutoCloseable {
                 .formatted(id));
       }
     }
-    hold.setUnfinished(transcript.problemCount() > 0);
+    attempt.finish(transcript);
   }
 
-  private Map<String, StoreRestore> takeOverTiers(TierCopies copies) throws IOException {
-    var tiers = new LinkedHashMap<String, StoreRestore>();
-    for (var tier : new TreeMap<>(request.tiers()).entrySet()) {
-      var name = tier.getKey();
+  /**
+   * Returns the tiers that were taken over, the newest first.
+   *
+   * @param needsAll true if any of them may be the primary archive
+   */
+  private List<StoreRestore> takeOverTiers(TierCopies copies, boolean needsAll) throws IOException {
+    var tiers = new LinkedHashMap<StoreRestore, PrimaryArchive>();
+    for (var restore :
+        restores.stream().filter(each -> each.source().archive().isTier()).toList()) {
+      var name = restore.source().request().tier().orElseThrow();
       try {
-        var restore = restore(tier.getValue(), Optional.of(name));
-        restore.takeOver(copies);
-        tiers.put(name, restore);
+        tiers.put(restore, restore.takeOver(copies));
       } catch (AmbiguousRestorePointException ambiguous) {
         transcript.note("The tier " + name + ":");
         throw ambiguous;
@@ -120,16 +137,16 @@ final class StoreRecovery implements AutoCloseable {
         var reason =
             "tier %s: cannot be taken over: %s".formatted(name, Failures.describe(unusable));
         // Without the class, the backup would restore its versions as STANDARD, for good.
-        if (target.stripeKinds().apply(name).isEmpty()) {
+        if (needsAll || target.stripeKinds().apply(name).isEmpty()) {
           throw new IOException(reason + ". If the tier is lost, leave it out", unusable);
         }
         transcript.problem(reason);
       }
     }
-    return tiers;
+    return tiers.keySet().stream().sorted(Comparator.comparing(tiers::get, NEWEST_FIRST)).toList();
   }
 
-  private StoreRestore restore(ProviderAccess from, Optional<String> tier) throws IOException {
+  private void open(ProviderAccess from, Optional<String> tier) throws IOException {
     connections.add(providers.connect(from));
     var restore =
         new StoreRestore(
@@ -139,7 +156,6 @@ final class StoreRecovery implements AutoCloseable {
             request.restorePoints(),
             transcript);
     restores.add(restore);
-    return restore;
   }
 
   @Override

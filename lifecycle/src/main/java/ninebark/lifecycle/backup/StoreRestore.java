@@ -10,7 +10,6 @@ import ninebark.lifecycle.archive.ArchiveSource;
 import ninebark.lifecycle.archive.Manifest;
 import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.lifecycle.archive.StoreSettings;
-import ninebark.lifecycle.backup.RestoreDecision.BackupAge;
 import ninebark.lifecycle.backup.RestoreDecision.Identities;
 import ninebark.lifecycle.backup.RestoreDecision.Records;
 import ninebark.lifecycle.backup.RestoreDecision.Search;
@@ -21,16 +20,10 @@ import ninebark.storagenode.provider.Provider;
 
 /**
  * Restores one archive: gathers the facts for a {@link RestoreDecision}, carries it out, and
- * records in the hold what later sources must know. It is idempotent, and removes nothing that the
+ * records in the hold what a repetition must know. It is idempotent, and removes nothing that the
  * archive lacks. Threads: one.
  */
 final class StoreRestore {
-
-  /** The hold records this in place of a digest once it has received different restore points. */
-  private static final String SEVERAL = "several";
-
-  /** Follows the digest in the hold if the operator had to choose a restore point. */
-  private static final String CHOSEN = " chosen";
 
   private final RestoreTarget target;
   private final RestoreRequest request;
@@ -71,57 +64,57 @@ final class StoreRestore {
    * Takes a tier over without restoring its versions yet.
    *
    * @param copies receives its newest catalog
+   * @return the restore point of that catalog
    */
-  void takeOver(TierCopies copies) throws IOException {
+  PrimaryArchive takeOver(TierCopies copies) throws IOException {
     var everything = new RestoreScope(Optional.empty(), Optional.empty(), "");
     var newest = source.find(everything, _ -> {}, _ -> {}).manifest();
     source.adoptRootKey();
     holdAndTakeOver(newest);
     copies.add(request.tier().orElseThrow(), archive, newest);
+    return new PrimaryArchive(
+        newest, SavedSettings.read(archive, newest, _ -> {}).settings(), false);
   }
 
   void run() throws IOException, InterruptedException {
-    run(RestoreSample.all());
-  }
-
-  /** Restores the only archive of a command, and returns its restore point. */
-  Manifest run(RestoreSample sample) throws IOException, InterruptedException {
-    var leftovers = new Leftovers(target.index(), request.scope(), transcript);
-    long earlierProblemCount = transcript.problemCount();
-    var manifest =
-        run(new SharedRestoreState(new TierCopies(false), leftovers, sample), Optional.empty());
-    leftovers.report();
-    hold.setUnfinished(transcript.problemCount() > earlierProblemCount);
-    return manifest;
+    var _ = run(RestoreSample.all());
   }
 
   /**
-   * Restores one of the archives of a command, and returns its restore point.
-   *
-   * @param backup the restore point of the backup that the command has restored before this tier
+   * Restores the only archive of a command, and returns the restore point, if it has needed one.
    */
-  Manifest run(SharedRestoreState shared, Optional<Manifest> backup)
+  Optional<Manifest> run(RestoreSample sample) throws IOException, InterruptedException {
+    var attempt = new RestoreAttempt(target, List.of(source), false);
+    var restored =
+        run(new SharedRestoreState(new TierCopies(false), attempt, sample), Optional.empty());
+    attempt.finish(transcript);
+    return restored.map(PrimaryArchive::manifest);
+  }
+
+  /**
+   * Restores one of the archives of a command, and returns the primary archive, which is the first
+   * that the command has restored.
+   *
+   * @param primary the result of the last call of this command; empty in the first
+   */
+  Optional<PrimaryArchive> run(SharedRestoreState shared, Optional<PrimaryArchive> primary)
       throws IOException, InterruptedException {
     long earlierProblemCount = transcript.problemCount();
     var point = source.find(request.scope(), transcript::note, transcript::problem);
     var search = transcript.problemCount() > earlierProblemCount ? Search.FELL_BACK : Search.CLEAN;
     var manifest = point.manifest();
-    if (isOfAnotherStore(manifest, backup)) {
-      return manifest;
+    shared.attempt().requireSamePoint(request, manifest);
+    if (isOfAnotherStore(manifest, primary)) {
+      return primary;
     }
     var store = Store.of(request, source.uploads(), hold.state(), hold.wasResumed());
     if (store == Store.LIVE && (point.isOwn() || source.sent().has(manifest.link()))) {
       takeOverOwnTier(manifest, search);
-      if (backup.isEmpty()) {
-        shared.leftovers().skip();
-      }
-      return manifest;
+      return primary;
     }
     transcript.note("Restoring the state of " + manifest.time() + ".");
     var saved = SavedSettings.read(archive, manifest, transcript::problem);
-    if (search == Search.FELL_BACK || !saved.isIntact()) {
-      shared.leftovers().fallBack();
-    }
+
     var buckets = request.scope().select(saved.settings());
     var identities = new IdentityRestore(target.identities(), request, saved, transcript);
     source.adoptRootKey();
@@ -131,51 +124,41 @@ final class StoreRestore {
             store,
             hold.state(),
             request.mergesSources() ? recreatedBuckets(buckets) : Set.of(),
-            BackupAge.of(backup, manifest),
-            backup.isEmpty() && archive.isTier() && hold.received(Optional.empty()).isPresent(),
+            primary,
             search,
             Records.of(saved),
+            manifest.finished(),
             saved.settings().identityEpoch());
 
     holdAndTakeOver(manifest);
-    boolean isMixed = recordReceived(point, shared.leftovers());
-    if (isMixed && saved.identities().isPresent() && backup.isEmpty()) {
-      identities.reportLeftovers();
+    shared.attempt().record(request, manifest);
+    if (search == Search.FELL_BACK || !saved.isIntact()) {
+      shared.attempt().fallBack();
     }
-    restoreIdentities(decision.identities(), identities, saved.settings(), earlierProblemCount);
+    restoreIdentities(decision.identities(), identities, saved.settings());
     restoreRetention(manifest);
     var catalog = new CatalogRestore(target, source, point, decision, shared, transcript);
-    boolean followsFailedBackup =
-        backup.isPresent()
-            ? earlierProblemCount > 0
-            : decision.followsSeparateBackup() && decision.earlier().isUnfinished();
+
     for (var bucket : buckets) {
-      catalog.restore(bucket, followsFailedBackup);
+      catalog.restore(bucket);
     }
     catalog.finish(identities);
     noteDataInTier(shared.copies());
-    finish(
-        point,
-        decision.earlier(),
-        saved.settings(),
-        transcript.problemCount() == earlierProblemCount);
-    return manifest;
+    finish(point, decision.earlier(), transcript.problemCount() == earlierProblemCount);
+    return primary.or(
+        () -> Optional.of(new PrimaryArchive(manifest, saved.settings(), !archive.isTier())));
   }
 
   private void restoreIdentities(
-      Identities decided,
-      IdentityRestore identities,
-      StoreSettings settings,
-      long earlierProblemCount)
-      throws IOException {
-    // Whatever fails now, a later source must be at least as new to supply identities.
-    long olderEpoch = Math.max(0, settings.identityEpoch() - 1);
+      Identities decided, IdentityRestore identities, StoreSettings settings) throws IOException {
+    long earlierProblemCount = transcript.problemCount();
     switch (decided) {
       case IGNORE -> {}
       case REPORT_MISSING -> identities.reportMissing();
-      case EXCLUDE_OLDER -> hold.setIdentityEpoch(olderEpoch);
+      case REPORT_NEWER ->
+          transcript.note(
+              "The tier has other users, policies or keys, which may be newer, and are not restored. Repeat your last changes to them, above all revocations, before clients can reach the store.");
       case ADD_MISSING, REPLACE -> {
-        hold.setIdentityEpoch(olderEpoch);
         identities.restore(decided == Identities.REPLACE);
         identities.noteExposedSecrets(archive, settings);
         if (transcript.problemCount() == earlierProblemCount) {
@@ -246,42 +229,15 @@ final class StoreRestore {
   }
 
   /**
-   * Records the restore point in the hold, and returns true if the store has also received another
-   * restore point of this archive.
-   */
-  private boolean recordReceived(RestoreSource.Point point, Leftovers leftovers)
-      throws IOException {
-    // A store that restores its own archive has newer data of its own, which is meant to stay.
-    if (request.scope().bucket().isPresent() || point.ownHead().isPresent()) {
-      return false;
-    }
-    var manifest = point.manifest();
-    var before = hold.received(request.tier());
-    boolean isMixed = before.filter(text -> !text.startsWith(manifest.digest())).isPresent();
-    boolean wasChosen = before.filter(text -> text.endsWith(CHOSEN)).isPresent();
-    if (isMixed) {
-      leftovers.markRecreated();
-    }
-    // A forgery can have other bytes under the same metadata, which no comparison would find.
-    if (isMixed && wasChosen) {
-      transcript.problem(
-          "this store has received another restore point, and one of them was chosen by hand. It may be forged or from a copy of the server, and its data stays, so recover into a new store");
-    }
-    hold.setReceived(
-        request.tier(),
-        (isMixed ? SEVERAL : manifest.digest()) + (wasChosen || point.isChosen() ? CHOSEN : ""));
-    return isMixed;
-  }
-
-  /**
    * Reports a tier that does not belong to the store of the backup. Nothing shows which of the two
    * stores came first, and the catalog of the earlier store would bring back what was deleted
    * since.
    */
-  private boolean isOfAnotherStore(Manifest ofTier, Optional<Manifest> backup) {
+  private boolean isOfAnotherStore(Manifest ofTier, Optional<PrimaryArchive> primary) {
     var other =
-        backup
-            .map(Manifest::store)
+        primary
+            .filter(PrimaryArchive::isBackup)
+            .map(backup -> backup.manifest().store())
             .filter(
                 id ->
                     !ArchiveSource.idOfTier(id, request.tier().orElseThrow())
@@ -289,20 +245,13 @@ final class StoreRestore {
     other.ifPresent(
         id ->
             transcript.problem(
-                "tier %1$s: its catalog of %2$s is not restored, because the store of the backup (%3$s) did not write it. If it is from a later store: ninebark backup restore --from %4$s --tier %1$s --take-over. If it is from an earlier store: ninebark lifecycle tier resume %1$s"
+                "tier %1$s: its catalog of %2$s is not restored, because the store of the backup (%3$s) did not write it. If it is from a later store: ninebark recover resume, and then ninebark recover store --tier %1$s=%4$s. If it is from an earlier store: ninebark lifecycle tier resume %1$s"
                     .formatted(request.tier().orElseThrow(), ofTier.time(), id, request.from())));
     return other.isPresent();
   }
 
-  /**
-   * Records what the status, later sources and the release of the hold must know about this
-   * restore.
-   */
-  private void finish(
-      RestoreSource.Point point,
-      RestoreHold.State earlier,
-      StoreSettings settings,
-      boolean hasSucceeded)
+  /** Records what the status and the release of the hold must know about this restore. */
+  private void finish(RestoreSource.Point point, RestoreHold.State earlier, boolean hasSucceeded)
       throws IOException {
     if (point.ownHead().isPresent()) {
       source.updateOwnBackup(
@@ -310,16 +259,11 @@ final class StoreRestore {
           !point.isOwn() && earlier.covers(RestoreHold.Scope.DISKS) && hasSucceeded);
     }
     var scope = request.scope();
-    if (hasSucceeded && scope.bucket().isEmpty() && scope.moment().isEmpty()) {
-      if (request.takesOver()) {
-        hold.setTierRestored(request.tier().orElseThrow(), true);
-      } else if (request.tier().isEmpty()) {
-        long last = Math.max(hold.state().lastBucket(), settings.lastBucket());
-        hold.setLastBucket(
-            settings.buckets().stream()
-                .mapToLong(each -> each.bucket().id().value())
-                .reduce(last, Math::max));
-      }
+    if (hasSucceeded
+        && scope.bucket().isEmpty()
+        && scope.moment().isEmpty()
+        && request.takesOver()) {
+      hold.setTierRestored(request.tier().orElseThrow(), true);
     }
   }
 }

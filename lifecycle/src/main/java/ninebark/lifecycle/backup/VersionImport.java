@@ -235,15 +235,6 @@ record VersionImport(
     }
   }
 
-  /** Fails if the existing version, which has received its saved annotations, has others too. */
-  void requireNoFurtherAnnotation() throws IOException {
-    var here = target.index().query(new Query.HeadObject(bucket.id(), info.key(), selector()));
-    if (here.hit().filter(found -> found.annotationCount() > info.annotationCount()).isPresent()) {
-      throw new RefusedException(
-          "has an annotation here that the restore point lacks, so an earlier restore may have brought it back. Delete it if so, or recover into a new store");
-    }
-  }
-
   /** Gives the existing version its saved tags, ACL and lock. It never weakens a lock. */
   void update(ObjectInfo here, boolean overwrites) throws IOException {
     var selector = new VersionSelector.Exactly(here.version());

@@ -80,7 +80,7 @@ final class VersionRestore {
   private record Fetched(VersionImport version, List<Blob> blobs, byte[] bytes) {}
 
   /** Relates the archive to what one bucket has already. */
-  private record Existing(SourceOrder order, ReplayedTwins twins) {}
+  private record Existing(SourceOrder order, ReplayedTwins twins, Runnable beforeAdding) {}
 
   VersionRestore(
       RestoreTarget target,
@@ -145,10 +145,16 @@ final class VersionRestore {
     };
   }
 
-  /** Restores the selected versions, and returns the number of those that the bucket lacked. */
-  long restoreInto(Bucket bucket, SourceOrder order) throws IOException, InterruptedException {
+  /**
+   * Restores the selected versions, and returns the number of those that the bucket lacked.
+   *
+   * @param beforeAdding runs before each of those versions
+   */
+  long restoreInto(Bucket bucket, SourceOrder order, Runnable beforeAdding)
+      throws IOException, InterruptedException {
     var existing =
-        new Existing(order, new ReplayedTwins(target.index(), bucket.id(), order.replayed()));
+        new Existing(
+            order, new ReplayedTwins(target.index(), bucket.id(), order.replayed()), beforeAdding);
     long before = restoredCount;
     coveredCount = 0;
     var name = RestoreCursor.nameOf(bucket, order);
@@ -269,6 +275,9 @@ final class VersionRestore {
             .formatted(
                 Amounts.count(totalCount, "version"), Amounts.bytes(sample.taken().bytes())));
     var here = find(bucket, key, new VersionSelector.Exactly(id));
+    if (here.isEmpty()) {
+      existing.beforeAdding().run();
+    }
     try {
       if (entry.item() instanceof Item.Version version) {
         restoreObject(bucket, version, here, existing, remoteData(entry.key(), version.info()));
@@ -373,18 +382,13 @@ final class VersionRestore {
       VersionImport version, Item.Version saved, ObjectInfo here, SourceOrder order)
       throws IOException, InterruptedException {
     var repair = beginRepair(version, saved);
-    // A newer tier has only its own class, so it has not corrected what a failed attempt left.
-    boolean mayBeOutdated =
-        Leftovers.isMarked(version.bucket()) && (!archive.isTier() || order.lacksCompleteSource());
-    if (!order.isOlder() || mayBeOutdated) {
+    // A newer tier has only its own class, so it has not added what a failed attempt lacks.
+
+    if (!order.isOlder() || order.isUnfinishedBackup()) {
       version.update(here, overwrites || order.isNewer());
       version.annotate(catalog, this::read, overwrites || order.isNewer(), repair);
     }
-    boolean isRepaired = repair.finish();
-    if (mayBeOutdated) {
-      version.requireNoFurtherAnnotation();
-    }
-    if (isRepaired) {
+    if (repair.finish()) {
       restoredCount++;
     } else {
       presentCount++;

@@ -23,7 +23,6 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
-import ninebark.metadata.Tag;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
@@ -34,9 +33,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A restore removes nothing, so its repetition must name what an earlier attempt has left. */
+/** A restore removes nothing, so its repetition must not mix states without saying so. */
 class RepeatedRestoreTest {
-  private static final String LEFTOVER = "payroll/deleted (version null): is here";
+  private static final String OLDER_DATA = "an earlier attempt had to use older data";
   private static final ObjectKey KEPT = new ObjectKey("kept");
   private static final VersionSelector NULL_VERSION = new VersionSelector.Exactly(VersionId.NULL);
 
@@ -79,31 +78,102 @@ class RepeatedRestoreTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void an_object_of_an_older_restore_point_is_named_until_it_is_deleted(boolean resumes)
-      throws Exception {
-    damage(ArchiveFormat.name(deleteAndBackUp()));
+  void a_repetition_continues_only_with_the_same_restore_point(boolean fallsBack) throws Exception {
+    if (fallsBack) {
+      damage(ArchiveFormat.name(deleteAndBackUp()));
+    }
     var store = lost.successor();
-    assertThat(problems(store.restore())).isNotEmpty();
+    assertThat(store.restore().problemCount() > 0).isEqualTo(fallsBack);
+    var first = store.contents();
     repair();
-    if (resumes) {
-      new RestoreHold(store.index).release();
-    }
-    store.now = store.now.plusSeconds(1);
-    store.put("of a client", "new");
+    deleteAndBackUp();
 
-    for (int attempt = 0; attempt < 2; attempt++) {
-      assertThat(problems(store.recover(List.of())))
-          .anyMatch(line -> line.contains(LEFTOVER))
-          .noneMatch(line -> line.contains("of a client"));
-    }
-    store.delete("deleted");
-    store.delete("kept");
-    assertThat(problems(store.restore())).isEmpty();
-    assertThat(store.contents()).containsOnlyKeys("kept", "of a client");
+    assertThatThrownBy(() -> store.recover(List.of()))
+        .hasMessageContainingAll("--restore-point " + lost.idOf(older), "an empty store");
+    assertThat(problems(store.recover(List.of(lost.idOf(older)))))
+        .hasSize(fallsBack ? 1 : 0)
+        .allMatch(line -> line.contains(OLDER_DATA));
+    assertThat(store.contents()).isEqualTo(first);
   }
 
   @Test
-  void an_object_of_an_older_run_of_a_damaged_catalog_is_named() throws Exception {
+  void a_repetition_must_name_the_same_sources_until_the_store_is_resumed() throws Exception {
+    var tier = writeNewerTier();
+    List<Recovery> commands =
+        List.of(
+            store -> store.recover(List.of()),
+            store -> store.recoverWithTier(tier),
+            store -> store.recoverFromTiers(Map.of("COLD", tier)));
+    for (var first : commands) {
+      for (var second : commands) {
+        var store = lost.successor();
+        assertThat(problems(first.into(store))).isEmpty();
+        if (!second.equals(first)) {
+          var before = store.contents();
+          assertThatThrownBy(() -> second.into(store)).hasMessageContaining("the same sources");
+          assertThat(store.contents()).isEqualTo(before);
+          new RestoreHold(store.index).release();
+        }
+        // A store that was resumed asks for a look at what a tier has added.
+        var _ = second.into(store);
+        assertThat(problems(second.into(store))).isEmpty();
+      }
+    }
+  }
+
+  private interface Recovery {
+    Transcript.Page into(SmallStore store) throws Exception;
+  }
+
+  @Test
+  void a_tier_is_not_taken_over_before_a_backup_that_may_exist() throws Exception {
+    var tier = writeNewerTier();
+    var store = lost.successor();
+    assertThatThrownBy(() -> store.takeOver(tier)).hasMessageContaining("--no-backup");
+    assertThat(new RestoreHold(store.index).state().scope()).isEmpty();
+    assertThat(problems(store.recoverWithTier(tier))).isEmpty();
+
+    lost.state.save(lost.plan);
+    new RestoreHold(lost.index).place(RestoreHold.Scope.DISKS);
+    assertThatThrownBy(() -> lost.takeOver(tier)).hasMessageContaining("--no-backup");
+  }
+
+  @Test
+  void a_newer_tier_supplies_no_users_or_settings_beside_a_backup_and_says_so() throws Exception {
+    var cors = DocumentName.of("cors");
+    var _ = lost.identities.add(Map.of("user later", "secret"));
+    changeIdentities(lost);
+    lost.index.submit(new Command.PutDocument(lost.bucket(), cors, "later"));
+    var tier = writeNewerTier();
+
+    var store = lost.successor();
+    var report = store.recoverWithTier(tier);
+    assertThat(problems(report)).isEmpty();
+    assertThat(report.lines().toString()).contains("has other users", "has other settings (cors)");
+    assertThat(store.identities.export()).isEmpty();
+    assertThat(store.index.query(new Query.ReadDocument(store.bucket(), cors))).isEmpty();
+    assertThat(store.contents()).isEqualTo(lost.contents());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ARCTIC", "FROZEN"})
+  void without_a_backup_only_the_newest_tier_supplies_users(String olderName) throws Exception {
+    var tiers = Map.of(olderName, new MemoryProvider(), "COLD", new MemoryProvider());
+    var _ = lost.identities.add(Map.of("user revoked", "secret"));
+    var _ = lost.writeTier(olderName, tiers.get(olderName));
+    // A copy has the id and the index of the store, but none of its users.
+    var later = lost.copy(provider);
+    var _ = later.identities.add(Map.of("user current", "secret"));
+    changeIdentities(later);
+    var _ = later.writeTier(tiers.get("COLD"));
+
+    var store = later.successor();
+    assertThat(problems(store.recoverFromTiers(tiers))).isEmpty();
+    assertThat(store.identities.export()).containsOnlyKeys("user current");
+  }
+
+  @Test
+  void a_repetition_reports_that_an_older_run_has_replaced_a_damaged_one() throws Exception {
     var time = deleteAndBackUp();
     var manifest = new Archive(provider, lost.cipher).manifests().read(time, 0).manifest();
     damage(manifest.runs().getLast().table().getFirst());
@@ -113,59 +183,12 @@ class RepeatedRestoreTest {
     repair();
 
     var bucket = new RestoreScope(Optional.empty(), Optional.of(SmallStore.BUCKET), "del");
-    assertThat(problems(store.restore(bucket))).singleElement().asString().contains(LEFTOVER);
-    assertThat(problems(store.restore())).singleElement().asString().contains(LEFTOVER);
+    assertThat(problems(store.restore(bucket))).singleElement().asString().contains(OLDER_DATA);
+    assertThat(problems(store.restore())).singleElement().asString().contains(OLDER_DATA);
   }
 
   @Test
-  void objects_buckets_and_users_are_named_also_if_the_first_attempt_noticed_nothing()
-      throws Exception {
-    lost.index.submit(new Command.CreateBucket(new BucketName("gone"), SmallStore.OWNER, "here"));
-    lost.backUp();
-    var store = lost.successor();
-    assertThat(problems(store.restore())).isEmpty();
-    var _ = store.identities.add(Map.of("user/revoked", "secret"));
-    lost.index.submit(new Command.DeleteBucket(lost.index.findBucket("gone").orElseThrow().id()));
-    deleteAndBackUp();
-
-    for (int attempt = 0; attempt < 2; attempt++) {
-      assertThat(String.join("\n", problems(store.recover(List.of()))))
-          .contains(LEFTOVER, "bucket gone: is here", "user/revoked: is here");
-    }
-  }
-
-  @Test
-  void a_repetition_succeeds_if_nothing_was_deleted_in_between() throws Exception {
-    lost.put("kept", "new");
-    damage(ArchiveFormat.name(lost.backUp()));
-    var store = lost.successor();
-    assertThat(problems(store.restore())).isNotEmpty();
-    repair();
-
-    assertThat(problems(store.restore())).isEmpty();
-    assertThat(store.contents()).isEqualTo(lost.contents());
-  }
-
-  @Test
-  void an_older_tier_does_not_excuse_an_object_but_a_newer_tier_does() throws Exception {
-    var tier = new MemoryProvider();
-    var _ = lost.writeTier(tier);
-    damage(ArchiveFormat.name(deleteAndBackUp()));
-    var store = lost.successor();
-    assertThat(problems(store.recoverWithTier(tier))).isNotEmpty();
-    repair();
-    assertThat(problems(store.recoverWithTier(tier))).singleElement().asString().contains(LEFTOVER);
-
-    store.delete("deleted");
-    lost.put("only in the tier", "new", "COLD");
-    var _ = lost.writeTier(tier);
-    store.now = lost.now.plusSeconds(1);
-    assertThat(problems(store.recoverWithTier(tier))).isEmpty();
-    assertThat(store.contents()).containsOnlyKeys("kept", "only in the tier");
-  }
-
-  @Test
-  void an_object_that_a_tier_has_added_to_a_damaged_backup_is_named() throws Exception {
+  void a_repetition_reports_that_an_older_tier_has_added_to_a_damaged_backup() throws Exception {
     var tier = new MemoryProvider();
     lost.put("deleted", "old", "COLD");
     var _ = lost.writeTier(tier);
@@ -180,7 +203,10 @@ class RepeatedRestoreTest {
     assertThat(store.contents()).containsKey("deleted");
     repair();
 
-    assertThat(problems(store.recoverWithTier(tier))).singleElement().asString().contains(LEFTOVER);
+    assertThat(problems(store.recoverWithTier(tier)))
+        .singleElement()
+        .asString()
+        .contains(OLDER_DATA);
   }
 
   @ParameterizedTest
@@ -211,28 +237,16 @@ class RepeatedRestoreTest {
     assertThat(store.identities.export()).isEmpty();
     assertThat(store.index.query(new Query.ReadDocument(store.bucket(), policy))).isEmpty();
 
-    var byTwoCommands = later.successor();
-    assertThat(problems(byTwoCommands.recover(List.of()))).isNotEmpty();
-    for (int attempt = 0; attempt < 2; attempt++) {
-      var found = problems(byTwoCommands.recoverFromTiers(Map.of("COLD", tier)));
-      assertThat(byTwoCommands.identities.export()).isEmpty();
-      assertThat(byTwoCommands.index.query(new Query.ReadDocument(byTwoCommands.bucket(), policy)))
-          .isEmpty();
-      assertThat(found.toString().contains("the tier's settings")).isEqualTo(losesSettings);
-    }
-
-    // The command that the problem names supplies the settings, but replaces none.
-    var _ = byTwoCommands.restoreBucketFromTier(tier);
-    var wanted = byTwoCommands.index.query(new Query.ReadDocument(byTwoCommands.bucket(), policy));
+    // A restore of the bucket supplies the settings, but replaces none.
+    var _ = store.restoreBucketFromTier(tier);
+    var wanted = store.index.query(new Query.ReadDocument(store.bucket(), policy));
     assertThat(wanted.isPresent()).isEqualTo(losesSettings);
 
-    // The success of that command says nothing about the users that the backup has lost.
-    var _ = byTwoCommands.takeOver(tier);
-    assertThat(byTwoCommands.identities.export()).isEmpty();
+    assertThat(store.identities.export()).isEmpty();
   }
 
   @Test
-  void a_second_command_takes_the_settings_of_a_bucket_that_only_the_tier_has() throws Exception {
+  void a_tier_supplies_the_settings_of_a_bucket_that_is_newer_than_the_backup() throws Exception {
     var tier = new MemoryProvider();
     var cors = DocumentName.of("cors");
     var _ = lost.backUp();
@@ -242,8 +256,7 @@ class RepeatedRestoreTest {
     var _ = lost.writeTier(tier);
 
     var store = lost.successor();
-    assertThat(problems(store.recover(List.of()))).isEmpty();
-    assertThat(problems(store.recoverFromTiers(Map.of("COLD", tier)))).isEmpty();
+    assertThat(problems(store.recoverWithTier(tier))).isEmpty();
     assertThat(store.index.findBucket("later").orElseThrow().documents()).contains(cors);
   }
 
@@ -263,43 +276,6 @@ class RepeatedRestoreTest {
 
     assertThat(problems(store.recover(List.of()))).isEmpty();
     assertThat(store.index.query(new Query.ReadDocument(store.bucket(), policy))).contains("deny");
-  }
-
-  @Test
-  void a_newer_tier_does_not_excuse_the_outdated_tags_of_an_earlier_attempt() throws Exception {
-    lost.index.submit(
-        new Command.SetTags(lost.bucket(), KEPT, NULL_VERSION, List.of(new Tag("access", "none"))));
-    damage(newestRun());
-    var tier = writeNewerTier();
-    var store = lost.successor();
-    assertThat(problems(store.recoverWithTier(tier))).isNotEmpty();
-    repair();
-
-    assertThat(problems(store.recoverWithTier(tier)))
-        .singleElement()
-        .asString()
-        .contains("payroll/kept", "has other tags");
-  }
-
-  @Test
-  void a_newer_tier_does_not_excuse_the_outdated_tags_from_another_tier() throws Exception {
-    var arctic = new MemoryProvider();
-    lost.put("kept", "new", "ARCTIC");
-    var _ = lost.writeTier("ARCTIC", arctic);
-    lost.index.submit(
-        new Command.SetTags(lost.bucket(), KEPT, NULL_VERSION, List.of(new Tag("access", "none"))));
-    var newest = ArchiveFormat.name(lost.writeTier("ARCTIC", arctic).time());
-    var intact = Map.copyOf(arctic.objects);
-    arctic.objects.subMap(newest, newest + "~").replaceAll((_, bytes) -> new byte[bytes.length]);
-    var tiers = Map.of("ARCTIC", arctic, "COLD", writeNewerTier());
-    var store = lost.successor();
-    assertThat(problems(store.recoverFromTiers(tiers))).isNotEmpty();
-    arctic.objects.putAll(intact);
-
-    assertThat(problems(store.recoverFromTiers(tiers)))
-        .singleElement()
-        .asString()
-        .contains("payroll/kept", "has other tags");
   }
 
   @ParameterizedTest
@@ -441,31 +417,6 @@ class RepeatedRestoreTest {
     assertThat(annotationCount(store)).isOne();
   }
 
-  @Test
-  void a_deleted_annotation_of_an_older_run_of_a_damaged_catalog_is_named() throws Exception {
-    annotate();
-    lost.backUp();
-    deleteAnnotation(lost);
-    damage(newestRun());
-    var store = lost.successor();
-    assertThat(problems(store.recover(List.of()))).isNotEmpty();
-    assertThat(annotationCount(store)).isOne();
-    repair();
-
-    assertThat(problems(store.recover(List.of())))
-        .singleElement()
-        .asString()
-        .contains("payroll/kept", "annotation");
-    deleteAnnotation(store);
-    assertThat(problems(store.recover(List.of()))).isEmpty();
-  }
-
-  /** Backs up the changes, and returns the table of the run that has them. */
-  private PackRange newestRun() throws IOException {
-    var manifest = new Archive(provider, lost.cipher).manifests().read(lost.backUp(), 0).manifest();
-    return manifest.runs().getLast().table().getFirst();
-  }
-
   private MemoryProvider writeNewerTier() throws IOException {
     var tier = new MemoryProvider();
     lost.put("only in the tier", "new", "COLD");
@@ -485,12 +436,6 @@ class RepeatedRestoreTest {
             List.of(),
             new Content.Inline(lost.cipher.encrypt(new byte[1])),
             Precondition.NONE));
-  }
-
-  private static void deleteAnnotation(SmallStore store) throws IOException {
-    store.index.submit(
-        new Command.DeleteAnnotation(
-            store.bucket(), KEPT, NULL_VERSION, "note", false, Precondition.NONE));
   }
 
   private static int annotationCount(SmallStore store) throws IOException {
@@ -514,7 +459,7 @@ class RepeatedRestoreTest {
     assertThat(problems(store.restoreExactly(lost.idOf(older)))).isEmpty();
     assertThat(problems(store.restoreExactly(lost.idOf(older)))).isEmpty();
 
-    assertThat(problems(store.restore())).singleElement().asString().contains("a new store");
-    assertThat(problems(store.restoreExactly(lost.idOf(older)))).isNotEmpty();
+    assertThat(problems(store.restore())).singleElement().asString().contains("an empty store");
+    assertThat(store.contents()).doesNotContainKey("added");
   }
 }

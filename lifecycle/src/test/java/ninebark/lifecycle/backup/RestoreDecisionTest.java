@@ -8,8 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Predicate;
-import ninebark.lifecycle.backup.RestoreDecision.BackupAge;
+import ninebark.lifecycle.archive.BucketProgress;
+import ninebark.lifecycle.archive.Manifest;
+import ninebark.lifecycle.archive.StoreSettings;
 import ninebark.lifecycle.backup.RestoreDecision.BucketFate;
 import ninebark.lifecycle.backup.RestoreDecision.Identities;
 import ninebark.lifecycle.backup.RestoreDecision.Records;
@@ -54,6 +57,41 @@ class RestoreDecisionTest {
     return new RestoreHold.State(Optional.of(scope), false, epoch, OLD.value(), Set.of(), Set.of());
   }
 
+  /** The primary archive is absent, a backup or a tier, older or newer, and has only one bucket. */
+  private static List<Optional<PrimaryArchive>> primaries() {
+    var all = new ArrayList<Optional<PrimaryArchive>>(List.of(Optional.empty()));
+    for (boolean isBackup : List.of(false, true)) {
+      for (int step : List.of(-1, 1)) {
+        var time = Instant.EPOCH.plusSeconds(step);
+        var progress =
+            new BucketProgress(Map.of(0L, 0L), Optional.empty(), 0, time, List.of(), List.of());
+        var manifest =
+            new Manifest(
+                new UUID(0, 0),
+                time,
+                time,
+                Optional.empty(),
+                true,
+                List.of(),
+                List.of(),
+                time,
+                Map.of(),
+                Map.of(OLD.value(), progress),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
+        var settings =
+            new StoreSettings(List.of(), 5L + step, List.of(), OLD.value(), Optional.empty());
+        all.add(Optional.of(new PrimaryArchive(manifest, settings, isBackup)));
+      }
+    }
+    return all;
+  }
+
+  private static boolean followsNewerBackup(RestoreDecision it) {
+    return it.backup().filter(backup -> backup.time().isAfter(it.finished())).isPresent();
+  }
+
   private static List<RestoreDecision> all() {
     var all = new ArrayList<RestoreDecision>();
     for (var asked : Asked.values()) {
@@ -61,23 +99,21 @@ class RestoreDecisionTest {
         // The earlier sources' epoch is unknown, older, equal or newer.
         for (long epoch : List.of(0, 4, 5, 6)) {
           for (var recreated : List.of(Set.<BucketId>of(), Set.of(OLD), Set.of(NEW))) {
-            for (var backup : BackupAge.values()) {
+            for (var primary : primaries()) {
               for (var search : Search.values()) {
                 for (var records : Records.values()) {
                   var earlier = hold(RestoreHold.Scope.STORE, epoch);
-                  for (boolean followsSeparateBackup : List.of(false, true)) {
-                    all.add(
-                        new RestoreDecision(
-                            asked.request(),
-                            store,
-                            earlier,
-                            recreated,
-                            backup,
-                            followsSeparateBackup,
-                            search,
-                            records,
-                            5));
-                  }
+                  all.add(
+                      new RestoreDecision(
+                          asked.request(),
+                          store,
+                          earlier,
+                          recreated,
+                          primary,
+                          search,
+                          records,
+                          Instant.EPOCH,
+                          5));
                 }
               }
             }
@@ -89,9 +125,7 @@ class RestoreDecisionTest {
   }
 
   private static boolean isFirstSource(RestoreDecision it) {
-    return it.store() != Store.RECOVERED
-        && it.backup() == BackupAge.NONE
-        && it.recreated().isEmpty();
+    return it.store() != Store.RECOVERED && it.backup().isEmpty() && it.recreated().isEmpty();
   }
 
   private static boolean addsUsers(RestoreDecision it) {
@@ -115,13 +149,8 @@ class RestoreDecisionTest {
             it -> it.records() != Records.INTACT,
             "an earlier source is as new",
             it -> !isFirstSource(it) && it.earlier().identityEpoch() >= it.identityEpoch(),
-            "a newer backup has no epoch",
-            it -> it.backup() == BackupAge.NEWER && it.earlier().identityEpoch() == 0,
-            "the backup of an earlier command has no epoch",
-            it ->
-                it.followsSeparateBackup()
-                    && it.request().takesOver()
-                    && it.earlier().identityEpoch() == 0,
+            "another archive is the primary one",
+            it -> it.primary().isPresent(),
             "they may be those of another store",
             it ->
                 it.store() == Store.RECOVERED
@@ -144,27 +173,6 @@ class RestoreDecisionTest {
   }
 
   @Test
-  void lost_identities_exclude_older_sources_whenever_intact_ones_would_have_been_restored() {
-    assertRule(
-        it -> it.records() == Records.INTACT,
-        it -> {
-          var damaged =
-              new RestoreDecision(
-                  it.request(),
-                  it.store(),
-                  it.earlier(),
-                  it.recreated(),
-                  it.backup(),
-                  it.followsSeparateBackup(),
-                  it.search(),
-                  Records.IDENTITIES_LOST,
-                  it.identityEpoch());
-          return damaged.identities()
-              == (addsUsers(it) ? Identities.EXCLUDE_OLDER : it.identities());
-        });
-  }
-
-  @Test
   void a_live_store_is_told_of_missing_users_and_gets_no_missing_bucket() {
     assertRule(
         it -> it.store() == Store.LIVE && it.request().takesOver(),
@@ -179,32 +187,26 @@ class RestoreDecisionTest {
         it -> !isFirstSource(it) && !it.recreated().contains(OLD),
         it -> it.bucket(OLD, true) == BucketFate.DELETED_LATER);
     assertRule(
-        it -> it.backup() == BackupAge.NEWER && !it.recreated().contains(NEW),
+        it -> followsNewerBackup(it) && !it.recreated().contains(NEW),
         it -> it.bucket(NEW, true) == BucketFate.NOT_IN_NEWER_BACKUP);
     assertRule(
         it -> isFirstSource(it) || it.recreated().contains(OLD),
         it -> it.bucket(OLD, true) == BucketFate.RESTORE);
     assertRule(
-        it -> it.backup() != BackupAge.NEWER && it.store() != Store.LIVE,
+        it -> !followsNewerBackup(it) && it.store() != Store.LIVE,
         it -> it.bucket(NEW, false) == BucketFate.RESTORE);
   }
 
   @Test
-  void an_older_tier_does_not_replace_the_settings_that_the_backup_has_lost() {
-    assertRule(
-        it -> it.records() == Records.ALL_LOST,
-        it -> it.settings(OLD, true) == Settings.LOST && it.settings(OLD, false) == Settings.LOST);
-    Predicate<RestoreDecision> mayBeOlder =
-        it ->
-            it.backup() == BackupAge.NEWER
-                || (it.followsSeparateBackup() && it.request().takesOver());
+  void a_further_tier_supplies_settings_only_for_a_bucket_that_the_primary_archive_lacks() {
+    assertRule(it -> it.records() == Records.ALL_LOST, it -> it.settings(OLD) == Settings.LOST);
     assertRule(
         it -> it.records() != Records.ALL_LOST,
         it ->
-            it.settings(OLD, false) == Settings.RESTORE
-                && it.settings(OLD, true)
-                    == (it.recreated().contains(OLD) && mayBeOlder.test(it)
-                        ? Settings.POSSIBLY_REVOKED
+            it.settings(NEW) == Settings.RESTORE
+                && it.settings(OLD)
+                    == (it.recreated().contains(OLD) && it.primary().isPresent()
+                        ? Settings.OF_PRIMARY
                         : Settings.RESTORE));
   }
 

@@ -285,7 +285,8 @@ final class SmallStore {
     var accesses = new TreeMap<String, ProviderAccess>();
     tiers.keySet().forEach(name -> accesses.put(name, accessOf(name)));
     var request =
-        new RecoveryRequest(backup, accesses, Optional.empty(), List.of(), choices, false);
+        new RecoveryRequest(
+            backup, accesses, Optional.empty(), List.of(), choices, false, backup.isEmpty());
     try (var recovery =
         new StoreRecovery(
             target(),

@@ -14,8 +14,6 @@ import java.util.concurrent.Semaphore;
 import ninebark.lifecycle.archive.ArchiveSource;
 import ninebark.lifecycle.archive.MemoryIdentities;
 import ninebark.lifecycle.backup.RecoveryRequest;
-import ninebark.lifecycle.backup.RestoreRequest;
-import ninebark.lifecycle.backup.RestoreScope;
 import ninebark.lifecycle.backup.RestoreTarget;
 import ninebark.lifecycle.backup.Restores;
 import ninebark.metadata.AccountId;
@@ -30,8 +28,7 @@ import ninebark.storagenode.fixture.MemoryProvider;
 import ninebark.storagenode.fixture.MemoryStripes;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.provider.ProviderAccess;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
 /** The options of a tier come back with a recovery. */
 class TierOptionsTest {
@@ -76,26 +73,21 @@ class TierOptionsTest {
           new TierFolder(tiers, tiers.require(TIER), setup, () -> false).upload(new Semaphore(1));
     }
 
-    /** Runs {@code recover store} or {@code restore --take-over}, and returns its lines. */
-    List<String> takeOver(boolean isRecovery) throws Exception {
+    /** Runs {@code recover store}, and returns its lines. */
+    List<String> takeOver() throws Exception {
       var target =
           new RestoreTarget(
               index, stripes, cipher, _ -> Optional.empty(), identities, () -> 1, true, commands);
       try (var restores = new Restores(target, (_, _, _) -> provider)) {
-        if (isRecovery) {
-          restores.recover(
-              new RecoveryRequest(
-                  Optional.empty(),
-                  Map.of(TIER, ACCESS),
-                  Optional.empty(),
-                  List.of(),
-                  List.of(),
-                  false));
-        } else {
-          var all = new RestoreScope(Optional.empty(), Optional.empty(), "");
-          restores.start(
-              new RestoreRequest(ACCESS, all, List.of(), false, Optional.of(TIER), true));
-        }
+        restores.recover(
+            new RecoveryRequest(
+                Optional.empty(),
+                Map.of(TIER, ACCESS),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                false,
+                true));
         Waiting.await(Duration.ofMinutes(3), () -> !restores.isRunning());
         var report = restores.job().page(0).orElseThrow();
         assertThat(report.problemCount()).as("%s", report).isZero();
@@ -123,20 +115,18 @@ class TierOptionsTest {
         takesLocked);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void the_last_options_return_except_the_permission_for_locked_versions(boolean isRecovery)
-      throws Exception {
+  @Test
+  void the_last_options_return_except_the_permission_for_locked_versions() throws Exception {
     var lost = new Server();
     lost.addAndUpload(settings("5", Optional.of(true)));
     lost.addAndUpload(settings("6.5", Optional.of(true)));
 
     var successor = new Server();
-    var _ = successor.takeOver(isRecovery);
+    var _ = successor.takeOver();
     successor.assertHas("6.5");
 
     successor.commands.add(settings("7", Optional.empty()), LOCAL_KEY);
-    var _ = successor.takeOver(isRecovery);
+    var _ = successor.takeOver();
     successor.assertHas("7");
   }
 }

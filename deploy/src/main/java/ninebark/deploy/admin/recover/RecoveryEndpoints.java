@@ -66,7 +66,8 @@ public record RecoveryEndpoints(BackupEndpoints backup, TierCommands tiers, Held
                 given.moment(),
                 given.rootKey(),
                 given.restorePoints(),
-                given.skipsTierData()));
+                given.skipsTierData(),
+                given.hasNoBackup()));
     return hold();
   }
 

@@ -31,6 +31,12 @@ public final class RecoverySources {
   private Optional<String> profile = Optional.empty();
 
   @Option(
+      names = "--no-backup",
+      description =
+          "There is no backup, or it is lost, so the newest tier supplies the users and settings. A backup cannot join this recovery later.")
+  private boolean hasNoBackup;
+
+  @Option(
       names = "--tier",
       paramLabel = "CLASS=URL",
       description = "A remote tier, such as COLD=https://s3.example.org/cold. May be repeated.")
@@ -75,6 +81,9 @@ public final class RecoverySources {
 
   /** Reads the access keys and the root key. */
   public RecoveryRequest request(Map<String, String> environment) throws IOException {
+    if (hasNoBackup && backup.isPresent()) {
+      throw new IOException("found both --from and --no-backup, expected only one of them");
+    }
     for (var name : tierProfiles.keySet()) {
       if (!tiers.containsKey(name)) {
         throw new IOException("--tier-profile: found " + name + ", expected a class of --tier");
@@ -100,6 +109,7 @@ public final class RecoverySources {
         ArchiveOptions.scope("", time).moment(),
         ArchiveOptions.savedKey(key),
         choices,
-        skipsTierData);
+        skipsTierData,
+        hasNoBackup);
   }
 }
