@@ -47,6 +47,16 @@ public record CatalogEntry(CatalogKey key, Item item) {
       return List.of();
     }
 
+    /** Returns the version whose first entry this is. */
+    default Optional<VersionId> beginningOf() {
+      return switch (this) {
+        case Version(var info, _) -> Optional.of(info.version());
+        case Marker(var id, _) -> Optional.of(id);
+        case Unreadable(var id) -> Optional.of(id);
+        case Part _, Annotation _, Removed _, Piece _ -> Optional.empty();
+      };
+    }
+
     /** An object. If it has parts, they have the blobs. */
     record Version(ObjectInfo info, List<Blob> blobs) implements Item {}
 

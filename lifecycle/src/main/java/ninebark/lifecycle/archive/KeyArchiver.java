@@ -4,18 +4,16 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SequencedSet;
 import java.util.Set;
-import ninebark.erasure.checksum.Sha256;
+import java.util.function.Supplier;
 import ninebark.lifecycle.archive.CatalogEntry.Blob;
 import ninebark.lifecycle.archive.CatalogEntry.Item;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Content;
-import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.PartCursor;
 import ninebark.metadata.PartInfo;
@@ -39,22 +37,18 @@ final class KeyArchiver {
   private static final Logger LOG = LoggerFactory.getLogger(KeyArchiver.class);
   private static final int PAGE = 1_000;
 
-  /** Further blobs of one key are uploaded again. */
-  private static final long MAX_KNOWN = Runtime.getRuntime().maxMemory() / 4096;
-
   private final ArchiveSource source;
-  private final Catalog archived;
-  private final Instant archivedUntil;
+  private final Archive archive;
+  private final int maxHeapCount;
   private final Set<StripeId> retired;
   private final PackWriter packs;
   private final RunWriter run;
   private final LargeUploads uploads;
 
-  /**
-   * The archived blobs of the current key: stripes by their encryption id, short bodies by their
-   * digest.
-   */
-  private final Map<String, PackRange> known = new HashMap<>();
+  private final ArchivedBlobs archived;
+
+  /** A second cursor, because the large versions of a key are uploaded in a pass of their own. */
+  private final ArchivedBlobs archivedLarge;
 
   /** The blobs of the current piece of a large version, by their encryption ids. */
   private final Map<StripeId, PackRange> piece = new HashMap<>();
@@ -78,12 +72,13 @@ final class KeyArchiver {
   }
 
   /**
+   * @param catalogs returns a new cursor over the runs of the last manifest
    * @param archivedUntil newer versions are not looked up in the catalog
    * @param retired packs that new entries must not reference
    */
   KeyArchiver(
       ArchiveSource source,
-      Catalog archived,
+      Supplier<Catalog> catalogs,
       Instant archivedUntil,
       Set<StripeId> retired,
       PackWriter packs,
@@ -91,8 +86,11 @@ final class KeyArchiver {
       LargeUploads uploads) {
     this.uploads = uploads;
     this.source = source;
-    this.archived = archived;
-    this.archivedUntil = archivedUntil;
+    maxHeapCount = uploads.limits().keyEntryCount();
+    var catalog = catalogs.get();
+    archive = catalog.archive();
+    archived = new ArchivedBlobs(catalog, archivedUntil, maxHeapCount);
+    archivedLarge = new ArchivedBlobs(catalogs.get(), archivedUntil, maxHeapCount);
     this.retired = retired;
     this.packs = packs;
     this.run = run;
@@ -100,18 +98,29 @@ final class KeyArchiver {
 
   /** Archives a key behind the last one. */
   Result add(CatalogKey key) throws IOException {
-    known.clear();
-    archived.select(key, key);
-    var large = new ArrayList<VersionId>();
-    var versions = versions(key, large);
-    for (var version : large.reversed()) {
-      if (!uploadLarge(key, version)) {
+    archived.beginKey(key);
+    archivedLarge.beginKey(key);
+    while (true) {
+      try (var versions = new VersionIdStack(maxHeapCount);
+          var large = new VersionIdStack(maxHeapCount)) {
+        if (listVersions(key, versions, large)) {
+          return addVersions(key, versions, large);
+        }
+      }
+    }
+  }
+
+  private Result addVersions(CatalogKey key, VersionIdStack versions, VersionIdStack large)
+      throws IOException {
+    for (var next = large.pop(); next.isPresent(); next = large.pop()) {
+      if (!uploadLarge(key, next.get())) {
         return Result.WAITING;
       }
     }
     long before = run.entryCount();
     boolean isComplete = true;
-    for (var version : versions.reversed()) {
+    for (var next = versions.pop(); next.isPresent(); next = versions.pop()) {
+      var version = next.get();
       long written = run.entryCount();
       try {
         addVersion(key, version);
@@ -145,7 +154,7 @@ final class KeyArchiver {
       return true;
     }
     var info = object.get().info();
-    readKnown(info);
+    archivedLarge.beginVersion(info);
     try {
       var pieces = uploads.piecesOf(key, info);
       if (!(object.get().content() instanceof Content.Parts parts)) {
@@ -181,16 +190,25 @@ final class KeyArchiver {
       var some =
           extents.subList(first, Math.min(extents.size(), first + LargeUploads.PIECE_EXTENTS));
       usePiece(pieces.find(part, first));
-      if (!some.stream().allMatch(extent -> find(extent).filter(this::isUsable).isPresent())) {
+      if (!isArchived(some)) {
         if (!pieces.mayUpload()) {
           return false;
         }
         long began = System.nanoTime();
         var blobs = new ArrayList<Blob>();
         for (var extent : some) {
-          blobs.add(blobOf(extent));
+          blobs.add(blobOf(extent, archivedLarge));
         }
         pieces.add(part, first, blobs, System.nanoTime() - began);
+      }
+    }
+    return true;
+  }
+
+  private boolean isArchived(List<Extent> extents) throws IOException {
+    for (var extent : extents) {
+      if (find(extent, archivedLarge).filter(this::isUsable).isEmpty()) {
+        return false;
       }
     }
     return true;
@@ -207,38 +225,45 @@ final class KeyArchiver {
     return !retired.contains(range.pack());
   }
 
-  /** Returns the ids of a key's versions, newest first, and adds the large ones to a list. */
-  private SequencedSet<VersionId> versions(CatalogKey key, List<VersionId> large)
+  /**
+   * Pushes the ids of a key's versions, newest first. Returns false if the listing has gone back to
+   * the newest versions, which it may do when a client removes the version at the end of a page.
+   */
+  private boolean listVersions(CatalogKey key, VersionIdStack all, VersionIdStack large)
       throws IOException {
-    var ids = new LinkedHashSet<VersionId>();
+    var newest = new HashSet<VersionId>();
     Optional<VersionListing.Position> after = Optional.empty();
     do {
+      int limit = Math.min(PAGE, 2 + 8 * newest.size());
       var page =
           source
               .index()
               .query(
-                  new Query.ListVersions(
-                      new BucketId(key.bucket()),
-                      key.key(),
-                      "",
-                      after,
-                      Math.min(PAGE, 2 + 8 * ids.size())));
+                  new Query.ListVersions(new BucketId(key.bucket()), key.key(), "", after, limit));
       for (var entry : page.entries()) {
+        VersionId id;
         if (entry instanceof VersionListing.Entry.Version it && it.key().equals(key.key())) {
-          ids.add(it.id());
+          id = it.id();
           if (uploads.isLarge(it.length())) {
-            large.add(it.id());
+            large.push(id);
           }
         } else if (entry instanceof VersionListing.Entry.DeleteMarker it
             && it.key().equals(key.key())) {
-          ids.add(it.id());
+          id = it.id();
         } else {
-          return ids;
+          return true;
         }
+        if (newest.contains(id)) {
+          return false;
+        }
+        if (newest.size() < maxHeapCount) {
+          newest.add(id);
+        }
+        all.push(id);
       }
       after = page.resumeAfter();
     } while (after.isPresent());
-    return ids;
+    return true;
   }
 
   private void addVersion(CatalogKey key, VersionId id) throws IOException {
@@ -255,7 +280,7 @@ final class KeyArchiver {
       return;
     }
     var object = found.hit().get();
-    readKnown(object.info());
+    archived.beginVersion(object.info());
     var pieces =
         Optional.of(object.info())
             .filter(info -> uploads.isLarge(info.length()))
@@ -304,37 +329,20 @@ final class KeyArchiver {
     return new SourceException("it was changed while it was read");
   }
 
-  private void readKnown(ObjectInfo version) throws IOException {
-    if (version.lastModified().isAfter(archivedUntil)) {
-      return;
-    }
-    while (known.size() < MAX_KNOWN && archived.peek().isPresent()) {
-      for (var blob : archived.next().orElseThrow().item().blobs()) {
-        var range = blob.range();
-        known.put(
-            blob.stripe().map(form -> form.encryptionId().toString()).orElse(range.sha256()),
-            range);
-      }
-    }
-  }
-
   private List<Blob> blobs(Content content, Optional<LargeUploads.Pieces> pieces, int part)
       throws IOException {
     var blobs = new ArrayList<Blob>();
     switch (content) {
       case Content.Inline(var bytes) -> {
-        var range = known.isEmpty() ? null : known.get(Sha256.hex(bytes));
-        blobs.add(
-            new Blob(
-                range == null || retired.contains(range.pack()) ? packs.add(bytes) : range,
-                Optional.empty()));
+        var range = archived.find(bytes).filter(this::isUsable);
+        blobs.add(new Blob(range.isPresent() ? range.get() : packs.add(bytes), Optional.empty()));
       }
       case Content.Striped(var extents) -> {
         for (int at = 0; at < extents.size(); at++) {
           if (at % LargeUploads.PIECE_EXTENTS == 0) {
             usePiece(pieces.isPresent() ? pieces.get().find(part, at) : List.of());
           }
-          blobs.add(blobOf(extents.get(at)));
+          blobs.add(blobOf(extents.get(at), archived));
         }
       }
       case Content.Parts _ -> {}
@@ -342,15 +350,15 @@ final class KeyArchiver {
     return blobs;
   }
 
-  private Optional<PackRange> find(Extent extent) {
-    return Optional.ofNullable(piece.get(extent.encryptionId()))
-        .or(() -> Optional.ofNullable(known.get(extent.encryptionId().toString())))
-        .or(() -> source.find(extent));
+  private Optional<PackRange> find(Extent extent, ArchivedBlobs earlier) throws IOException {
+    return piece.containsKey(extent.encryptionId())
+        ? Optional.of(piece.get(extent.encryptionId()))
+        : earlier.find(extent).or(() -> source.find(extent));
   }
 
   /** Uploads an extent, unless the archive has it. */
-  private Blob blobOf(Extent extent) throws IOException {
-    var found = find(extent);
+  private Blob blobOf(Extent extent, ArchivedBlobs earlier) throws IOException {
+    var found = find(extent, earlier);
     var range =
         found.isEmpty()
             ? packs.add(read(extent))
@@ -364,7 +372,7 @@ final class KeyArchiver {
       return read(extent);
     } catch (SourceException unreadable) {
       try {
-        return archived.archive().read(copy);
+        return archive.read(copy);
       } catch (DamagedObjectException lost) {
         unreadable.addSuppressed(lost);
         throw unreadable;

@@ -91,6 +91,10 @@ final class LargeUploads {
     }
   }
 
+  WriterLimits limits() {
+    return limits;
+  }
+
   boolean isLarge(long length) {
     return length > limits.largeBytes();
   }

@@ -199,7 +199,7 @@ public final class ManifestWriter {
       var archiver =
           new KeyArchiver(
               source,
-              runs.catalog(),
+              runs::catalog,
               head.map(Manifest::time).orElse(Instant.MIN),
               requested.retired(),
               data,

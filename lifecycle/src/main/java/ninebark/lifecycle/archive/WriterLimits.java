@@ -10,6 +10,7 @@ package ninebark.lifecycle.archive;
  * @param sliceBytes the maximum number of bytes of large objects that are uploaded per round
  * @param rewriteEntryCount a round adds about so many entries to a {@linkplain Manifest.Rewrite
  *     full run}
+ * @param keyEntryCount the heap holds about so many version ids and archived blobs of one key
  */
 record WriterLimits(
     int pageBytes,
@@ -17,7 +18,15 @@ record WriterLimits(
     int tablePackCount,
     long largeBytes,
     long sliceBytes,
-    long rewriteEntryCount) {
+    long rewriteEntryCount,
+    int keyEntryCount) {
   static final WriterLimits DEFAULT =
-      new WriterLimits(256 << 10, 512, 32 << 10, 64 << 20, 1 << 30, 500_000);
+      new WriterLimits(
+          256 << 10,
+          512,
+          32 << 10,
+          64 << 20,
+          1 << 30,
+          500_000,
+          Math.clamp(Runtime.getRuntime().maxMemory() / 8192, 1_000, 1_000_000));
 }

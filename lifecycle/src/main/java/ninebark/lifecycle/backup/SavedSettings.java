@@ -163,7 +163,7 @@ record SavedSettings(
     catalog.select(id, "");
     for (var entry = catalog.next(); entry.isPresent(); entry = catalog.next()) {
       var item = entry.get().item();
-      hasIds |= VersionRestore.idOf(item).filter(each -> !each.equals(VersionId.NULL)).isPresent();
+      hasIds |= item.beginningOf().filter(each -> !each.equals(VersionId.NULL)).isPresent();
       if (item instanceof Item.Version(var info, _)) {
         owner = owner.or(() -> Optional.of(info.owner()));
         hasLocks |= !info.lock().equals(ObjectLock.NONE);

@@ -175,7 +175,7 @@ final class VersionOrder {
       var ids = new HashSet<VersionId>();
       catalog.select(key.orElseThrow(), key.orElseThrow());
       for (var entry = catalog.next(); entry.isPresent(); entry = catalog.next()) {
-        VersionRestore.idOf(entry.get().item()).ifPresent(ids::add);
+        entry.get().item().beginningOf().ifPresent(ids::add);
       }
       archived = Optional.of(ids);
     }

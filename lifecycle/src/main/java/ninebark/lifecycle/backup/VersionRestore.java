@@ -132,17 +132,8 @@ final class VersionRestore {
   /** Counts the selected versions as not restored. */
   void skip() throws IOException {
     for (var entry = catalog.next(); entry.isPresent(); entry = catalog.next()) {
-      totalCount += idOf(entry.get().item()).isPresent() ? 1 : 0;
+      totalCount += entry.get().item().beginningOf().isPresent() ? 1 : 0;
     }
-  }
-
-  static Optional<VersionId> idOf(Item item) {
-    return switch (item) {
-      case Item.Version(var info, _) -> Optional.of(info.version());
-      case Item.Marker(var id, _) -> Optional.of(id);
-      case Item.Unreadable(var id) -> Optional.of(id);
-      case Item.Part _, Item.Annotation _, Item.Removed _, Item.Piece _ -> Optional.empty();
-    };
   }
 
   /**
@@ -161,7 +152,7 @@ final class VersionRestore {
     long versionCount = resume(bucket, cursor.position(name));
     var lastKey = "";
     for (var entry = catalog.next(); entry.isPresent(); entry = catalog.next()) {
-      var id = idOf(entry.get().item());
+      var id = entry.get().item().beginningOf();
       if (id.isEmpty() || !sample.takes(entry.get())) {
         continue;
       }

@@ -30,8 +30,12 @@ import ninebark.metadata.ETag;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
+import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.UploadId;
+import ninebark.metadata.VersionId;
+import ninebark.metadata.VersionSelector;
+import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Extent;
@@ -49,10 +53,12 @@ class LargeArchiveTest {
   private static final AccountId OWNER = new AccountId("a".repeat(64));
   private static final int STRIPE_BYTES = 1_000;
   private static final int REWRITE_ENTRY_COUNT = 40;
+  private static final int KEY_ENTRY_COUNT = 10;
 
   /** Versions of more than 5 stripes are large, and a round uploads 16 of their stripes. */
   private static final WriterLimits LIMITS =
-      new WriterLimits(500, 4, 1_000, 5 * STRIPE_BYTES, 16 * STRIPE_BYTES, REWRITE_ENTRY_COUNT);
+      new WriterLimits(
+          500, 4, 1_000, 5 * STRIPE_BYTES, 16 * STRIPE_BYTES, REWRITE_ENTRY_COUNT, KEY_ENTRY_COUNT);
 
   private Instant now = Instant.parse("2027-01-01T00:00:00Z");
   private final DataCipher cipher = new DataCipher(new byte[RootKeys.KEY_BYTES]);
@@ -412,6 +418,54 @@ class LargeArchiveTest {
     assertThat(pages).hasSizeBetween(1, LIMITS.tablePageCount());
     for (int at = 0; height > 0 && at < pages.size(); at++) {
       assertSmall(archive, pages.get(at).ranges(), height - 1);
+    }
+  }
+
+  @Test
+  void a_key_that_exceeds_the_heap_keeps_its_order_and_uploads_each_stripe_once()
+      throws IOException {
+    index.submit(new Command.SetVersioning(bucket, Versioning.ENABLED));
+    var key = new ObjectKey("log");
+    var kept = new ArrayList<Extent>();
+    var expired = new ArrayList<VersionId>();
+    for (int count = 0; count < 10 * KEY_ENTRY_COUNT; count++) {
+      var extents = put(key.value(), count % 9 == 0 ? 8 : 1);
+      if (count / (2 * KEY_ENTRY_COUNT) == 1) {
+        expired.add(index.query(new Query.HeadObject(bucket, key)).hit().orElseThrow().version());
+      } else {
+        kept.addAll(extents);
+      }
+    }
+    do {
+      var _ = round();
+    } while (lastRound.hasMore());
+
+    for (var id : expired) {
+      index.submit(
+          new Command.DeleteObject(
+              bucket, key, new VersionSelector.Exactly(id), Precondition.NONE, false));
+    }
+    kept.addAll(put(key.value(), 1));
+
+    assertHas(round(), key.value(), kept);
+    for (var extent : kept) {
+      assertThat(uploadCount(extent)).isOne();
+    }
+  }
+
+  @Test
+  void the_ids_of_a_long_key_take_a_fixed_part_of_the_heap() throws IOException {
+    try (var stack = new VersionIdStack(1_000)) {
+      stack.push(VersionId.NULL);
+      for (int number = 1; number <= 10_000; number++) {
+        stack.push(new VersionId.Numbered(0, number));
+      }
+      for (int number = 10_000; number > 0; number--) {
+        assertThat(stack.heapCount()).isLessThanOrEqualTo(1_000);
+        assertThat(stack.pop()).contains(new VersionId.Numbered(0, number));
+      }
+      assertThat(stack.pop()).contains(VersionId.NULL);
+      assertThat(stack.pop()).isEmpty();
     }
   }
 }
