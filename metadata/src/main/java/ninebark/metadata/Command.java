@@ -363,6 +363,22 @@ public sealed interface Command<R extends Reply> {
     }
   }
 
+  /**
+   * Replaces bodies in the index by the blobs of one new pack. No client sees a change.
+   *
+   * @param partition as {@link Query.ReadBodies} has returned it
+   */
+  @Since(Content.Inline.PACKING_LEVEL)
+  record MoveBodies(long partition, BucketId bucket, List<BodyMove> moves)
+      implements Root<Reply.MoveStripes> {
+    public MoveBodies {
+      moves = List.copyOf(moves);
+    }
+  }
+
+  /** Replaces the body of a version, if that is still the content with this number. */
+  record BodyMove(Query.VersionName version, long content, Extent to) {}
+
   /** Replaces consecutive extents of a row. */
   record ExtentMove(ExtentReference reference, List<Extent> from, List<Extent> to) {
     public ExtentMove {

@@ -13,6 +13,7 @@ import java.util.function.Function;
 import java.util.stream.Gatherers;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.ClusterMapDelta;
+import ninebark.storagenode.ShortBody;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.record.Since;
 
@@ -191,6 +192,33 @@ public sealed interface Query<R> {
       references = List.copyOf(references);
     }
   }
+
+  /**
+   * Reads the bodies that the index holds for several versions, as far as one partition and one
+   * page have them.
+   *
+   * @param versions at least one, in the order of their keys
+   */
+  @Since(Content.Inline.PACKING_LEVEL)
+  record ReadBodies(BucketId bucket, List<VersionName> versions) implements OfKey<Bodies> {
+    public ReadBodies {
+      versions = List.copyOf(versions);
+    }
+  }
+
+  /**
+   * @param examinedCount so many of the first versions were examined; at least one
+   */
+  record Bodies(long partition, int examinedCount, List<Body> found) {
+    public Bodies {
+      found = List.copyOf(found);
+    }
+  }
+
+  /**
+   * @param content the number of its row, which a partition never uses for other bytes
+   */
+  record Body(VersionName version, String encodingClass, long content, ShortBody bytes) {}
 
   /** A version or delete marker of a bucket. */
   record VersionName(ObjectKey key, VersionId id) {}

@@ -50,6 +50,9 @@ public final class DataCipher {
   private static final int NONCE_BYTES = 12;
   private static final int ID_BYTES = 16;
 
+  /** The year 2248. Nearly all ids of {@link ShortBody short bodies} seem to be later. */
+  private static final long LAST_DATE_MILLIS = 1L << 43;
+
   /** The bytes by which encryption lengthens a short body. */
   public static final int OVERHEAD_BYTES = ID_BYTES + EncryptedLength.TAG_BYTES;
 
@@ -138,12 +141,19 @@ public final class DataCipher {
   /** Returns the key that probably encrypted a stripe: old ones encrypted the older stripes. */
   private DataKey probableKey(StripeId id) {
     var all = keys();
+    if (!isDated(id)) {
+      return all.get(Math.min(bytes(id)[0] & 0xff, all.size() - 1));
+    }
     for (var key : all) {
       if (key.version.probablyEncrypted(id.createdMillis())) {
         return key;
       }
     }
     return all.getLast();
+  }
+
+  private static boolean isDated(StripeId id) {
+    return Long.compareUnsigned(id.createdMillis(), LAST_DATE_MILLIS) < 0;
   }
 
   /** Found by name at run time, because the library does not support every system. */
@@ -399,7 +409,10 @@ public final class DataCipher {
         try {
           worker.decrypt(into, tags, choice.key, block);
           key.choice = choice;
-          other.version.noteEncrypted(key.id.createdMillis());
+          if (isDated(key.id)) {
+            other.version.noteEncrypted(key.id.createdMillis());
+            tried.version.noteNotEncrypted(key.id.createdMillis());
+          }
           return;
         } catch (AEADBadTagException alsoWrong) {
           wrong.addSuppressed(alsoWrong);

@@ -85,6 +85,15 @@ public interface Packs {
   Map<Extent, Extent> write(List<Extent> blobs, Target target, Throttle throttle)
       throws IOException;
 
+  /**
+   * Writes and verifies one pack of bodies that the index has held so far. They have no owner in
+   * its table.
+   *
+   * @param bodies at least one, and none that is empty
+   * @return their extents, in the same order
+   */
+  List<Extent> writeBodies(List<ShortBody> bodies, Target target) throws IOException;
+
   /** Reads the table of a pack, which begins at the offset of the pack's owner. */
   List<Blob> blobs(Extent pack, int tableOffset) throws IOException;
 }

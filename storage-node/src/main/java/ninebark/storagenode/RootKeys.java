@@ -57,6 +57,13 @@ public final class RootKeys {
       return createdMillis <= newestMillis;
     }
 
+    /** Takes back what an id with a date in the future has suggested. */
+    void noteNotEncrypted(long createdMillis) {
+      if (createdMillis <= newestMillis) {
+        newestMillis = Long.MIN_VALUE;
+      }
+    }
+
     void noteEncrypted(long createdMillis) {
       if (createdMillis > newestMillis) {
         newestMillis = createdMillis;

@@ -127,6 +127,15 @@ final class ModelledStore implements AutoCloseable {
     return parts.length == 1 ? "/" + name : S3Client.path(parts[0], parts[1]);
   }
 
+  /** Packs all objects of the class STANDARD, and returns the number of those that have moved. */
+  int reencode() throws Exception {
+    return store.reencode("STANDARD").get("reencodedVersions").asInt();
+  }
+
+  String createKmsKey() {
+    return store.createKmsKey();
+  }
+
   /** Splits the index at a key, if this store is a cluster. */
   void split(String bucket, String key) throws IOException {
     if (store.cluster().isPresent()) {

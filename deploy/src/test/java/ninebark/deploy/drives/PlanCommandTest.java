@@ -115,8 +115,11 @@ class PlanCommandTest {
         .contains(
             "of the drives' time", "The work 're-encoding' is due every 24 h", "would have fewer")
         .endsWith("exit 1");
-    assertThat(run(EIGHT_DRIVES + "--objects 2G --data 10TB --uploads-per-day 0"))
-        .contains("each SSD of the index needs another 10 TB");
+    assertThat(run(EIGHT_DRIVES + "--objects 2G --data 6TB --uploads-per-day 0"))
+        .contains("its SSDs must hold all data", "6 TB of them are in the index");
+    assertThat(run(EIGHT_DRIVES + "--objects 100M --data 1.2TB --uploads-per-day 10GB"))
+        .contains("10 GB of them are in the index")
+        .containsPattern("the store takes (1\\.[7-9]|2\\.[0-2])\\d* TB");
     assertThat(run(EIGHT_DRIVES + "--objects 1M --data 0.1PB --uploads-per-day 0"))
         .contains("The data fills the drives to 125 %");
   }

@@ -72,8 +72,11 @@ class PackedDisksTest {
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
       objects.put(s3, 6, 30 << 10);
+      // The snapshot has some small objects in a pack, and the bodies of others.
+      objects.put(s3, 8, 12 << 10);
       store.reencode("STANDARD");
-      objects.delete(s3, number -> number == 2);
+      objects.put(s3, 8, 12 << 10);
+      objects.delete(s3, number -> number == 2 || number == 9);
       objects.put(s3, 3, 40 << 10);
       double taken = store.pages().metric("ninebark_index_snapshots_taken_total");
       Await.await(

@@ -27,9 +27,11 @@ class PacksTest {
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
       objects.put(s3, 60, 20 << 10);
+      // These begin in the index.
+      objects.put(s3, 40, 12 << 10);
       var progress = store.reencode("STANDARD");
       assertThat(progress.get("failedVersions").asInt()).isZero();
-      assertThat(progress.get("reencodedVersions").asInt()).isGreaterThan(55);
+      assertThat(progress.get("reencodedVersions").asInt()).isGreaterThan(85);
       assertThat(store.reencode("STANDARD").get("reencodedVersions").asInt()).isZero();
 
       objects.delete(s3, number -> number % 4 != 0);

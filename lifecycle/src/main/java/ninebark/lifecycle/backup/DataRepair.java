@@ -10,6 +10,9 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.VersionState;
 import ninebark.metadata.pack.Packer;
 import ninebark.metadata.pack.VersionExtents;
+import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.Extent;
+import ninebark.storagenode.ShortBody;
 import ninebark.storagenode.StoredForm;
 import ninebark.storagenode.UnreadableException;
 
@@ -56,19 +59,27 @@ final class DataRepair {
   /** Takes those blobs that are unreadable here. */
   void offer(List<Blob> blobs) throws IOException {
     for (var blob : blobs) {
-      var lost = blob.stripe().map(unreadable::remove);
-      if (lost.isPresent()) {
-        var move =
-            new Command.ExtentMove(
-                lost.get().reference(), List.of(lost.get().extent()), version.store(blob, bytes));
-        if (!move.to().equals(move.from())) {
-          var _ =
-              version.submit(
-                  new Command.MoveStripes(lost.get().partition(), List.of(move)),
-                  Reply.MoveStripes.Moved.class);
-          repairedCount++;
+      if (blob.stripe().filter(unreadable::containsKey).isPresent()) {
+        replace(blob.stripe().get(), version.store(blob, bytes));
+      } else if (blob.stripe().isEmpty() && !unreadable.isEmpty()) {
+        // The body may have moved from the index into a pack since it was archived.
+        var body = new ShortBody(bytes.of(blob));
+        if (DataCipher.bodyLength(body.encrypted()) > 0 && unreadable.containsKey(body.form())) {
+          replace(body.form(), version.store(body));
         }
       }
+    }
+  }
+
+  private void replace(StoredForm form, List<Extent> copy) throws IOException {
+    var lost = unreadable.remove(form);
+    var move = new Command.ExtentMove(lost.reference(), List.of(lost.extent()), copy);
+    if (!move.to().equals(move.from())) {
+      var _ =
+          version.submit(
+              new Command.MoveStripes(lost.partition(), List.of(move)),
+              Reply.MoveStripes.Moved.class);
+      repairedCount++;
     }
   }
 

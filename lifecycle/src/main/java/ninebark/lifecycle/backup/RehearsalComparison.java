@@ -28,6 +28,7 @@ import ninebark.metadata.ReplicationMark;
 import ninebark.metadata.VersionListing;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.VersionState;
+import ninebark.storagenode.ShortBody;
 import ninebark.storagenode.StoredForm;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.stripe.StripeDecoder;
@@ -271,7 +272,8 @@ final class RehearsalComparison {
     private void add(Content content, boolean decrypts, MessageDigest digest) throws IOException {
       switch (content) {
         case Content.Inline(var bytes) ->
-            digest.update(decrypts ? store.cipher().decrypt(bytes) : bytes);
+            digest.update(
+                decrypts ? store.cipher().decrypt(bytes) : new ShortBody(bytes).storedBytes());
         case Content.Striped(var extents) -> {
           for (var extent : extents) {
             var stored = store.stripes().storedBytes(extent);

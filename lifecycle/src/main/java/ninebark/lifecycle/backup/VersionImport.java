@@ -33,7 +33,9 @@ import ninebark.metadata.pack.TierRecall;
 import ninebark.metadata.rows.RecoveryRecordFormat;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.RecoveryRecord;
+import ninebark.storagenode.ShortBody;
 import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.StripeWriter;
 
 /** Writes the stored bytes of one version to this store's disks, and builds its commands. */
 record VersionImport(
@@ -312,6 +314,25 @@ record VersionImport(
         .extents();
   }
 
+  /** Stores the body of a version that exists as a stripe. */
+  List<Extent> store(ShortBody body) throws IOException {
+    try (var writer = writer(newOwner())) {
+      writer.copy(body.form(), body.storedBytes());
+      return writer.finish();
+    }
+  }
+
+  private StripeWriter writer(StripeOwner owner) throws IOException {
+    var kind =
+        target
+            .stripeKinds()
+            .apply(storageClass)
+            .orElseThrow(
+                () ->
+                    new IOException("storage class " + storageClass + ": is no longer available"));
+    return target.stripes().write(owner, kind);
+  }
+
   private StripeOwner newOwner() {
     return new StripeOwner(
         bucket.id().value(), info.key().value(), target.contentIds().getAsLong(), 0);
@@ -327,14 +348,7 @@ record VersionImport(
     if (inTier.isPresent()) {
       return new Content.Striped(inTier.get());
     }
-    var kind =
-        target
-            .stripeKinds()
-            .apply(storageClass)
-            .orElseThrow(
-                () ->
-                    new IOException("storage class " + storageClass + ": is no longer available"));
-    try (var writer = target.stripes().write(owner, kind)) {
+    try (var writer = writer(owner)) {
       for (var blob : blobs) {
         writer.copy(blob.stripe().orElseThrow(), bytes.of(blob));
       }

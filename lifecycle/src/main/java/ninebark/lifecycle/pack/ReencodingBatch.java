@@ -14,14 +14,17 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import ninebark.lifecycle.rules.TransitionWorker;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.Content;
 import ninebark.metadata.ExtentReference;
 import ninebark.metadata.Index;
 import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.LifecycleCandidate.Kind;
+import ninebark.metadata.Query;
 import ninebark.metadata.Query.VersionName;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reply;
 import ninebark.metadata.StoreTime;
+import ninebark.metadata.pack.BodyPacker;
 import ninebark.metadata.pack.Packer;
 import ninebark.metadata.pack.VersionExtents;
 import ninebark.storagenode.ClusterMap;
@@ -30,13 +33,15 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.Stripes;
+import ninebark.storagenode.background.ParallelWork;
 import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Re-encodes some pages of a bucket's versions: collects the extents that are not yet in a pack of
- * their class, and packs them. Only a change of compression rewrites a version by itself first.
+ * their class, and packs them. The longer bodies that are still in the index move into packs too.
+ * Only a change of compression rewrites a version by itself first.
  *
  * <p>Threads: one.
  */
@@ -60,6 +65,11 @@ final class ReencodingBatch {
   /** The versions that wait in a packer, in the order of their keys. */
   private final Map<VersionName, Version> waiting = new LinkedHashMap<>();
 
+  /**
+   * The waiting versions whose bodies are in the index, by class and in the order of their keys.
+   */
+  private final Map<String, List<VersionName>> bodies = new LinkedHashMap<>();
+
   private final Set<Destination> failedDestinations = new HashSet<>();
 
   /** The versions that keep their encoding. */
@@ -71,7 +81,7 @@ final class ReencodingBatch {
   private long bytes;
 
   /** The groups of a stripe kind. */
-  private record Destination(Set<GroupId> groups, Packer packer) {
+  private record Destination(Set<GroupId> groups, Packer packer, BodyPacker bodies) {
     boolean lacks(Extent extent) {
       return !groups.contains(extent.group());
     }
@@ -156,6 +166,7 @@ final class ReencodingBatch {
   /** Adds the next page of the bucket. */
   void add(List<LifecycleCandidate> page) throws IOException {
     var versions = new LinkedHashMap<VersionName, Version>();
+    var small = new LinkedHashMap<VersionName, String>();
     for (var candidate : page) {
       var created = StoreTime.forScheduling(candidate.created(), clock.instant());
       if (candidate.kind() instanceof Kind.Stored stored
@@ -173,6 +184,11 @@ final class ReencodingBatch {
               Optional.of(stored.encodingClass())
                   .filter(name -> transitions.remoteClasses().takes(name, stored.lock()));
           versions.put(candidate.name(), new Version(stored.length(), kind, isCovered, tier));
+          // A tier has archived the body as it is, and would never take the blob of a pack.
+          if (Content.Inline.isPackedLater(stored.length())
+              && !transitions.remoteClasses().isRemote(stored.encodingClass())) {
+            small.put(candidate.name(), stored.encodingClass());
+          }
         }
       }
     }
@@ -186,7 +202,17 @@ final class ReencodingBatch {
           if (collect(versions.get(name), holder, row)) {
             collected.add(name);
           }
+          if (!(row.reference() instanceof ExtentReference.AnnotationReference)) {
+            small.remove(name);
+          }
         });
+    if (!small.isEmpty()
+        && index.query(new Query.ReadFeatureLevel()) >= Content.Inline.PACKING_LEVEL) {
+      small.forEach(
+          (name, encodingClass) ->
+              bodies.computeIfAbsent(encodingClass, _ -> new ArrayList<>()).add(name));
+      collected.addAll(small.keySet());
+    }
     versions.forEach(
         (name, version) -> {
           if (collected.contains(name) || version.isRewritten || version.hasFailed) {
@@ -284,19 +310,28 @@ final class ReencodingBatch {
         _ -> {
           var target = Packs.Target.of(map.groups(kind), false);
           return new Destination(
-              Set.copyOf(target.groups()), new Packer(index, stripes, target, throttle, _ -> {}));
+              Set.copyOf(target.groups()),
+              new Packer(index, stripes, target, throttle, _ -> {}),
+              new BodyPacker(index, stripes, bucket.id(), target, throttle));
         });
   }
 
   private void flush(Destination destination) throws InterruptedIOException {
+    if (!succeeds(() -> destination.packer.flush(destination::lacks))) {
+      failedDestinations.add(destination);
+    }
+  }
+
+  private boolean succeeds(ParallelWork.Piece packing) throws InterruptedIOException {
     try {
-      destination.packer.flush(destination::lacks);
+      packing.run();
+      return true;
     } catch (IOException cause) {
       if (Thread.currentThread().isInterrupted()) {
         throw new InterruptedIOException("interrupted during re-encoding");
       }
       failure = Failures.describe(cause);
-      failedDestinations.add(destination);
+      return false;
     }
   }
 
@@ -304,6 +339,12 @@ final class ReencodingBatch {
   Reencoding.Counts finish() throws IOException {
     for (var destination : destinations.values()) {
       flush(destination);
+    }
+    for (var each : bodies.entrySet()) {
+      var packer = destination(kinds.get(each.getKey())).bodies;
+      if (!succeeds(() -> packer.pack(each.getValue(), each.getKey()))) {
+        each.getValue().forEach(name -> waiting.get(name).hasFailed = true);
+      }
     }
     VersionExtents.forEach(
         index,

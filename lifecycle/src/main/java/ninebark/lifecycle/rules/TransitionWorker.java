@@ -78,8 +78,8 @@ import ninebark.storagenode.background.Backlog;
  * ones among these packs later. Only data that changes its compression, or comes from or goes to a
  * remote tier, passes through this process.
  *
- * <p>Data stored in the index itself stays there, whatever the storage class: small objects need no
- * stripes.
+ * <p>Data stored in the index itself stays there until re-encoding packs it with the code of its
+ * class.
  *
  * <p>Each version is copied on a platform thread. Hashing and encoding take milliseconds at a time,
  * and virtual threads would keep requests waiting for the few carrier threads. Threads: safe.

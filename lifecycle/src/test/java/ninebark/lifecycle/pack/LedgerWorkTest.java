@@ -39,11 +39,13 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.fixture.ComputedIndex;
 import ninebark.metadata.fixture.ExpectedLedger;
 import ninebark.metadata.lifecycle.RemoteClasses;
+import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Packs;
+import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.fixture.MemoryStripes;
@@ -381,5 +383,39 @@ class LedgerWorkTest {
       assertThat(store.stripes.content(List.of(store.extent(key)))).isEqualTo(Store.body(key));
     }
     ExpectedLedger.check(store.index);
+  }
+
+  @Test
+  void bodies_of_more_than_4_kib_leave_the_index_after_a_day_and_are_not_queued_again()
+      throws IOException {
+    var store = new Store(1);
+    store.index.submit(new Command.RaiseFeatureLevel(Content.Inline.PACKING_LEVEL));
+    var cipher = new DataCipher(new byte[RootKeys.KEY_BYTES]);
+    for (int number = 0; number < 120; number++) {
+      int length = number < 100 ? 12 << 10 : 4 << 10;
+      var object =
+          new NewObject(
+              new ETag("e"),
+              length,
+              "STANDARD",
+              new AccountId("a"),
+              List.of(),
+              List.of(),
+              new Content.Inline(cipher.encrypt(new byte[length])));
+      store.index.submit(
+          new Command.PutObject(
+              store.index.bucket().id(),
+              new ObjectKey("small-" + number),
+              object,
+              Precondition.NONE));
+    }
+    var queue = new Query.ListDueVersions(Optional.empty(), Long.MAX_VALUE, 200);
+
+    store.later(DAY.dividedBy(2));
+    assertThat(store.index.query(queue)).hasSize(100);
+
+    store.later(DAY);
+    assertThat(IntStream.range(0, 100)).allMatch(number -> store.isPacked("small-" + number));
+    assertThat(store.index.query(queue)).isEmpty();
   }
 }

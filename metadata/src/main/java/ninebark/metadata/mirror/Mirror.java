@@ -15,9 +15,11 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rocks.RocksRowStore;
+import ninebark.metadata.rocks.TableFiles;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
@@ -86,6 +88,9 @@ final class Mirror implements AutoCloseable {
 
   private volatile long logBytes;
 
+  /** The greatest length of the replica's tables that the base and the log cover. */
+  private final AtomicLong coveredBytes = new AtomicLong();
+
   /** Time until the last entries must be synced, if they are not. Threads: the writer. */
   private Optional<Duration> untilSync = Optional.empty();
 
@@ -95,6 +100,7 @@ final class Mirror implements AutoCloseable {
   private volatile Optional<IOException> failure = Optional.empty();
   private volatile boolean isOpen;
   private volatile boolean hasBase;
+  private volatile long baseIndex;
   private volatile long nextCopyNanos = System.nanoTime();
   private volatile boolean closed;
 
@@ -146,7 +152,10 @@ final class Mirror implements AutoCloseable {
     synchronized (writing) {
       log = Optional.of(MirrorLog.create(folder, syncInterval));
     }
-    hasBase = base(folder).isPresent();
+    var base = base(folder);
+    if (base.isPresent()) {
+      useBase(base.get());
+    }
     isOpen = true;
   }
 
@@ -273,10 +282,26 @@ final class Mirror implements AutoCloseable {
     return hasBase;
   }
 
-  /** Copies the rows in the background if the mirror has no base, or a long log. */
+  private void useBase(Path base) throws IOException {
+    long sum = 0;
+    try (var files = Files.newDirectoryStream(base)) {
+      for (var file : files) {
+        sum += TableFiles.isTable(file.getFileName().toString()) ? Files.size(file) : 0;
+      }
+    }
+    coveredBytes.set(sum);
+    baseIndex = baseIndex(base);
+    hasBase = true;
+  }
+
+  /** Copies the rows in the background if the mirror has no base, a long log, or mostly garbage. */
   void copyBaseIfDue(MirroredRows rows, Path checkpoint) {
+    long bytes = rows.tableBytes().orElseGet(coveredBytes::get);
+    long covered = coveredBytes.accumulateAndGet(bytes, Math::max);
+    // A base is named by its last entry, so a new base needs a newer entry.
+    boolean hasShrunk = TableFiles.isMostlyGarbage(covered, bytes) && written > baseIndex;
     if (isOpen
-        && (!hasBase || logBytes > MAX_LOG_BYTES)
+        && (!hasBase || logBytes > MAX_LOG_BYTES || hasShrunk)
         && System.nanoTime() - nextCopyNanos >= 0
         && copier.filter(Thread::isAlive).isEmpty()) {
       copier =
@@ -332,7 +357,7 @@ final class Mirror implements AutoCloseable {
       requireOpen();
       Files.move(incomplete, base, StandardCopyOption.ATOMIC_MOVE);
       Folders.sync(folder);
-      hasBase = true;
+      useBase(base);
       for (var other : bases(folder)) {
         if (!other.equals(base)) {
           Folders.delete(other);
@@ -447,8 +472,7 @@ final class Mirror implements AutoCloseable {
   }
 
   private static boolean isSameTable(Path file, Path earlier) throws IOException {
-    var name = file.getFileName().toString();
-    return (name.endsWith(".sst") || name.endsWith(".blob"))
+    return TableFiles.isTable(file.getFileName().toString())
         && Files.exists(earlier)
         && Files.size(file) == Files.size(earlier)
         && Files.getLastModifiedTime(file).equals(Files.getLastModifiedTime(earlier));

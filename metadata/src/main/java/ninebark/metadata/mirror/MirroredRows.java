@@ -2,6 +2,7 @@ package ninebark.metadata.mirror;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.storagenode.file.Reserve;
 
@@ -17,4 +18,10 @@ public interface MirroredRows {
 
   /** Copies the rows as they are at some moment after this call. */
   void copy(Path into) throws IOException;
+
+  /**
+   * Returns the length of the tables that a copy would have now; empty while the rows are replaced
+   * or closed. It waits for no device.
+   */
+  Optional<Long> tableBytes();
 }

@@ -11,6 +11,7 @@ import java.util.function.Predicate;
 import ninebark.metadata.recovery.FoundStripes.Stripe;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.RecoveryRecord;
+import ninebark.storagenode.ShortBody;
 import ninebark.storagenode.StripeOwner;
 
 /** Assembles objects and parts from their stripes. */
@@ -27,8 +28,22 @@ final class ContentAssembler {
     }
   }
 
+  /**
+   * Returns the time in the encryption id of an extent. The id of a {@link ShortBody} is random,
+   * and seems later than any copy of it. Its upload counts as older than every snapshot, so that no
+   * deleted object returns.
+   */
+  private static long uploadTimeOf(Extent extent) {
+    long millis = extent.encryptionId().createdMillis();
+    boolean isRandom =
+        !extent.isAsUploaded()
+            && extent.length() <= ShortBody.MAX_BYTES
+            && Long.compareUnsigned(millis, extent.stripe().createdMillis()) > 0;
+    return isRandom ? 0 : millis;
+  }
+
   static boolean haveSameOwner(Stripe one, Stripe other) {
-    return ContentOwner.of(one).equals(ContentOwner.of(other));
+    return one.hasOwner() && ContentOwner.of(one).equals(ContentOwner.of(other));
   }
 
   /**
@@ -62,7 +77,7 @@ final class ContentAssembler {
 
     /** Returns the time when a client uploaded the last stripe. */
     long uploadedMillis() {
-      return extents.getLast().encryptionId().createdMillis();
+      return uploadTimeOf(extents.getLast());
     }
 
     /** Returns the time when the last stripe, or its pack, was written. */
@@ -84,7 +99,7 @@ final class ContentAssembler {
   static Contents find(Collection<Stripe> stripes, Predicate<Stripe> filter) {
     Map<ContentOwner, List<Stripe>> byOwner = new HashMap<>();
     for (var stripe : stripes) {
-      if (filter.test(stripe)) {
+      if (stripe.hasOwner() && filter.test(stripe)) {
         byOwner.computeIfAbsent(ContentOwner.of(stripe), _ -> new ArrayList<>()).add(stripe);
       }
     }
@@ -184,7 +199,7 @@ final class ContentAssembler {
             contentOwner.key,
             extents,
             end.owner().recoveryRecord(),
-            end.uploadId().createdMillis(),
+            end.isBlob() ? uploadTimeOf(end.extent()) : end.uploadId().createdMillis(),
             isUncertain));
   }
 

@@ -56,6 +56,11 @@ record FoundStripes(Scratch scratch) {
       return !extent.isAsUploaded();
     }
 
+    /** Returns false for a blob that only a snapshot of the index can name. */
+    boolean hasOwner() {
+      return !owner.isPack();
+    }
+
     /** Returns the id that shows when and by which writer the data was uploaded. */
     StripeId uploadId() {
       return isBlob() ? extent.encryptionId() : extent.stripe();
@@ -101,7 +106,7 @@ record FoundStripes(Scratch scratch) {
 
   void add(Stripe stripe) {
     var owner = stripe.owner();
-    if (owner.isPack()) {
+    if (owner.isPack() && !stripe.isBlob()) {
       scratch.put(PACKS, key(stripe.extent), stripe);
     } else {
       if (SnapshotNames.isManifest(owner) || IdentityCopies.isCopy(owner)) {

@@ -34,7 +34,6 @@ import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
-import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
@@ -47,8 +46,6 @@ import org.rocksdb.Status;
 import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The rows of the index in one RocksDB. Every log entry is one atomic write that includes the
@@ -70,25 +67,18 @@ public final class RocksRowStore implements AutoCloseable {
   /** Smallest memtable: small, because each partition has one for each column family. */
   private static final int ARENA_BYTES = 16 << 10;
 
-  private static final Logger LOG = LoggerFactory.getLogger(RocksRowStore.class);
-
   /**
    * Each flush creates a file for the bodies of small objects; a process cannot keep all of them
    * open.
    */
   private static final int MAX_OPEN_FILES = 1024;
 
-  /**
-   * RocksDB's blob garbage collection rewrites this share of the blob files, the oldest ones, when
-   * their keys are compacted.
-   */
-  private static final double BLOB_GC_CUTOFF = 0.25;
-
   /** A file is compacted if nine in ten of so many consecutive rows are deleted. */
   private static final int DELETED_RUN = 10_000;
 
   private final RocksDB db;
   private final RocksCheckpoint checkpoints;
+  private final BlobFiles blobs;
   private final Map<Family, ColumnFamilyHandle> families;
   private final Map<Family, EmptyRanges> emptyRanges = new EnumMap<>(Family.class);
   private final List<AutoCloseable> owned;
@@ -108,6 +98,7 @@ public final class RocksRowStore implements AutoCloseable {
     this.db = db;
     this.checkpoints = new RocksCheckpoint(db);
     this.families = families;
+    this.blobs = new BlobFiles(db, families);
     this.owned = owned;
     this.withoutLog = new WriteOptions().setDisableWAL(true);
     owned.add(withoutLog);
@@ -300,16 +291,7 @@ public final class RocksRowStore implements AutoCloseable {
       options.setMemtablePrefixBloomSizeRatio(0.02).setMemtableWholeKeyFiltering(true);
     }
     if (family == Family.CONTENTS) {
-      // Bodies are written once and read as a whole. They are stored outside of the LSM tree, so
-      // that compaction moves only keys.
-      options
-          .setEnableBlobFiles(true)
-          .setMinBlobSize(1024)
-          .setBlobFileSize(64 << 20)
-          .setBlobCompressionType(CompressionType.LZ4_COMPRESSION)
-          .setEnableBlobGarbageCollection(true)
-          .setBlobGarbageCollectionAgeCutoff(BLOB_GC_CUTOFF)
-          .setBlobGarbageCollectionForceThreshold(0.5);
+      BlobFiles.enable(options);
     }
     return options;
   }
@@ -431,27 +413,35 @@ public final class RocksRowStore implements AutoCloseable {
    * @param spareBytes how much may be copied
    */
   public void shrink(long spareBytes) throws IOException {
-    var contents = families.get(Family.CONTENTS);
     try {
-      long bodies = Math.max(1, db.getLongProperty(contents, "rocksdb.total-blob-file-size"));
-      double cutoff = Math.clamp((double) spareBytes / bodies, 0, 1);
-      setBlobGcCutoff(contents, cutoff);
-      db.compactRange(contents, null, null, shrinking);
+      blobs.shrink(spareBytes, shrinking);
     } catch (RocksDBException e) {
       throw failure("cannot reclaim the space of deleted rows", e);
-    } finally {
-      try {
-        setBlobGcCutoff(contents, BLOB_GC_CUTOFF);
-      } catch (RocksDBException e) {
-        LOG.warn("the space of deleted bodies will be reclaimed more slowly", e);
-      }
     }
   }
 
-  private void setBlobGcCutoff(ColumnFamilyHandle family, double cutoff) throws RocksDBException {
-    db.setOptions(
-        family,
-        MutableColumnFamilyOptions.builder().setBlobGarbageCollectionAgeCutoff(cutoff).build());
+  /**
+   * Lets RocksDB reclaim the space of deleted bodies in the background, where that frees more than
+   * it writes. The owner calls it regularly, from the thread that also calls {@link #shrink}.
+   *
+   * @param spareBytes how much may be copied
+   * @return true if files are being rewritten; the next call should then follow soon, to end that
+   */
+  public boolean collectGarbage(long spareBytes) throws IOException {
+    try {
+      return blobs.collectGarbage(spareBytes);
+    } catch (RocksDBException e) {
+      throw failure("cannot reclaim the space of deleted bodies", e);
+    }
+  }
+
+  /** Returns the length of the current tables and blob files, without any I/O. */
+  public long tableBytes() throws IOException {
+    long sum = property(families.get(Family.CONTENTS), "rocksdb.live-blob-file-size");
+    for (var family : families.values()) {
+      sum += property(family, "rocksdb.live-sst-files-size");
+    }
+    return sum;
   }
 
   /** Cancels a running {@link #shrink} and all later ones. Threads: any. */

@@ -33,6 +33,7 @@ import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
 import ninebark.metadata.StoreTime;
+import ninebark.metadata.rocks.TableFiles;
 import ninebark.metadata.snapshot.Snapshot.StoredFile;
 import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.Extent;
@@ -98,6 +99,11 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       return Optional.empty();
     }
 
+    /** Returns true if a snapshot whose tables have this length is mostly garbage by now. */
+    default boolean hasShrunkFrom(long tableBytes) throws IOException {
+      return false;
+    }
+
     /** Returns the range of the replica's partition. */
     default PartitionBounds bounds() {
       return PartitionBounds.ALL;
@@ -130,6 +136,9 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
 
   /** The {@link Source#changeCount} at which the newest snapshot lacks only its own files. */
   private Optional<Long> unchangedCount = Optional.empty();
+
+  /** The length of the tables in the largest kept snapshot of a single server. */
+  private long largestBytes;
 
   /** The time at which the next snapshot of the root partition is due, while this replica leads. */
   private volatile Optional<Instant> dueAt = Optional.empty();
@@ -346,11 +355,16 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
     }
   }
 
-  /** Stores a snapshot of the root partition, unless the newest snapshot is still current. */
+  /**
+   * Stores a snapshot of the root partition, unless the newest snapshot is still current. After the
+   * index has shrunk, further snapshots displace the large ones, even if nothing changes.
+   */
   void takeIfChanged() throws IOException {
     var covered = new Coverage(index.query(new Query.ReadClock()).millis(), System.nanoTime());
     var now = clock.instant();
-    if (unchangedCount.isPresent() && unchangedCount.equals(source.changeCount())) {
+    if (unchangedCount.isPresent()
+        && unchangedCount.equals(source.changeCount())
+        && !source.hasShrunkFrom(largestBytes)) {
       newest = Optional.of(now);
       coverage = Optional.of(covered);
       taken.increment();
@@ -380,6 +394,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
     Folders.delete(work);
     long partition = numberOf(from);
     unchangedCount = Optional.empty();
+    largestBytes = 0;
     try {
       from.prepare();
       var bucket = storage.bucket();
@@ -414,6 +429,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       }
       if (partition == 0) {
         deleteMerged(bucket);
+        largestBytes = Math.max(largestBytes, snapshot.tableBytes());
         // Each new file and the manifest took one command.
         unchangedCount = countBefore.map(count -> count + copy.storedCount + 1);
       }
@@ -523,19 +539,21 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       tables =
           checksums.computeIfAbsent(
               numberOf(from),
-              _ -> new TableChecksums(bytes -> bytesRead.increment((double) bytes)));
+              _ -> new TableChecksums(bytes -> bytesRead.increment((double) bytes), previous));
     }
 
     List<StoredFile> storeFiles() throws IOException {
+      boolean hasFingerprints =
+          index.query(new Query.ReadFeatureLevel()) >= StoredFile.FINGERPRINT_LEVEL;
       var files = new ArrayList<StoredFile>();
       for (var path : files(work)) {
-        files.add(storeFile(path));
+        files.add(storeFile(path, hasFingerprints ? TableChecksums.fingerprint(path) : ""));
       }
       tables.endCopy();
       return files;
     }
 
-    private StoredFile storeFile(Path path) throws IOException {
+    private StoredFile storeFile(Path path, String fingerprint) throws IOException {
       var name = path.getFileName().toString();
       long bytes = Files.size(path);
       long crc64 = tables.of(path);
@@ -548,10 +566,10 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
         if (bytes == 0
             ? before.containsKey(name) && before.get(name).matches(name, bytes, crc64)
             : current.filter(stored -> Extent.length(stored) == bytes).isPresent()) {
-          return new StoredFile(name, bytes, crc64, current.orElse(List.of()));
+          return new StoredFile(name, bytes, crc64, current.orElse(List.of()), fingerprint);
         }
       }
-      if (before.containsKey(name) && TableChecksums.isTable(name) && !isInspected) {
+      if (before.containsKey(name) && TableFiles.isTable(name) && !isInspected) {
         // The table belongs to another replica, or it is damaged. Damaged tables must not replace
         // good snapshots.
         var damage = from.inspect().damage();
@@ -570,7 +588,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       }
       storedCount += extents.isEmpty() ? 0 : 1;
       bytesStored.increment((double) bytes);
-      return new StoredFile(name, bytes, crc64, extents);
+      return new StoredFile(name, bytes, crc64, extents, fingerprint);
     }
   }
 
@@ -601,6 +619,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
         // Its files are unknown, so no file is deleted until this manifest is deleted.
         return;
       }
+      largestBytes = Math.max(largestBytes, snapshot.get().tableBytes());
       for (var file : snapshot.get().files()) {
         referenced.add(SnapshotNames.file(partition, file.name(), file.crc64()));
       }

@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import ninebark.metadata.rocks.TableFiles;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.record.Since;
 
 /**
  * One snapshot of the index: RocksDB's files, stored in stripes.
@@ -20,8 +22,16 @@ public record Snapshot(
   /**
    * @param crc64 CRC64NVME of its bytes
    * @param extents empty for an empty file
+   * @param fingerprint identifies the table on the drive of its replica; see {@link TableChecksums}
    */
-  public record StoredFile(String name, long bytes, long crc64, List<Extent> extents) {
+  public record StoredFile(
+      String name,
+      long bytes,
+      long crc64,
+      List<Extent> extents,
+      @Since(StoredFile.FINGERPRINT_LEVEL) String fingerprint) {
+    static final int FINGERPRINT_LEVEL = 4;
+
     public StoredFile {
       extents = List.copyOf(extents);
     }
@@ -39,5 +49,12 @@ public record Snapshot(
 
   public long bytes() {
     return files.stream().mapToLong(StoredFile::bytes).sum();
+  }
+
+  long tableBytes() {
+    return files.stream()
+        .filter(file -> TableFiles.isTable(file.name))
+        .mapToLong(StoredFile::bytes)
+        .sum();
   }
 }

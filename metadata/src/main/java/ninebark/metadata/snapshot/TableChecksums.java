@@ -6,12 +6,12 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileTime;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
 import ninebark.erasure.checksum.Crc;
+import ninebark.metadata.rocks.TableFiles;
 
 /**
  * The checksums of the files in the last copy of one partition's rows. RocksDB's tables never
@@ -19,14 +19,14 @@ import ninebark.erasure.checksum.Crc;
  *
  * <p>The name does not identify a table, because a replica that was resynced or restored has other
  * tables under the same names. So the inode, the size and the time of the last change must be equal
- * too. The checksums are kept in memory: the first snapshot after a start reads all tables once.
+ * too. The manifest of a snapshot records them, so that a start need not read the tables again.
  *
  * <p>Threads: one.
  */
 final class TableChecksums {
   private static final int BUFFER_BYTES = 1 << 20;
 
-  private record Identity(String name, Object inode, long bytes, FileTime modified) {}
+  private record Identity(String name, long bytes, String fingerprint) {}
 
   private final LongConsumer onRead;
   private Map<Identity, Long> previous = new HashMap<>();
@@ -34,25 +34,33 @@ final class TableChecksums {
 
   /**
    * @param onRead receives the number of bytes of each file that is read
+   * @param stored the files of the newest snapshot
    */
-  TableChecksums(LongConsumer onRead) {
+  TableChecksums(LongConsumer onRead, List<Snapshot.StoredFile> stored) {
     this.onRead = onRead;
+    stored.forEach(
+        file ->
+            previous.put(
+                new Identity(file.name(), file.bytes(), file.fingerprint()), file.crc64()));
   }
 
-  /** Returns true if the file is immutable. */
-  static boolean isTable(String name) {
-    return name.endsWith(".sst") || name.endsWith(".blob");
+  /**
+   * Returns the inode and the time of the last change of a table; empty for other files. It leaves
+   * out the number of the device, which may change when the machine restarts.
+   */
+  static String fingerprint(Path file) throws IOException {
+    return TableFiles.isTable(file.getFileName().toString())
+            && file.getFileSystem().supportedFileAttributeViews().contains("unix")
+        ? Files.getAttribute(file, "unix:ino") + " " + Files.getLastModifiedTime(file)
+        : "";
   }
 
   /** Returns the CRC64NVME of a file, which is read unless it is a known table. */
   long of(Path file) throws IOException {
-    var name = file.getFileName().toString();
-    var attributes = Files.readAttributes(file, BasicFileAttributes.class);
-    if (!isTable(name) || attributes.fileKey() == null) {
+    var identity = new Identity(file.getFileName().toString(), Files.size(file), fingerprint(file));
+    if (identity.fingerprint.isEmpty()) {
       return read(file);
     }
-    var identity =
-        new Identity(name, attributes.fileKey(), attributes.size(), attributes.lastModifiedTime());
     var known = current.getOrDefault(identity, previous.get(identity));
     long crc64 = known != null ? known : read(file);
     current.put(identity, crc64);

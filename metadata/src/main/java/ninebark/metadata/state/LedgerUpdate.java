@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import ninebark.metadata.AccessHistory;
 import ninebark.metadata.AccessTier;
+import ninebark.metadata.Content;
 import ninebark.metadata.ExtentReference;
 import ninebark.metadata.Ledger;
 import ninebark.metadata.rows.Family;
@@ -47,13 +48,14 @@ final class LedgerUpdate {
   private final long clock;
   private final Progress progress;
   private final boolean isMerge;
+  private final boolean packsBodies;
 
   /** The changes of stripes and totals, which are summed up so that each row is written once. */
   private final Map<Ledger.Position, Ledger.Stripe> stripeChanges = new TreeMap<>();
 
   private final Map<byte[], long[]> totalChanges = new TreeMap<>(Arrays::compareUnsigned);
 
-  /** Changed versions whose data may be in stripes, by the key of their name. */
+  /** Changed versions whose data may be in stripes or move there, by the key of their name. */
   private final Map<byte[], Version> versionsBefore = new TreeMap<>(Arrays::compareUnsigned);
 
   private final Map<byte[], Version> versionsAfter = new TreeMap<>(Arrays::compareUnsigned);
@@ -78,14 +80,26 @@ final class LedgerUpdate {
     }
 
     boolean isStoredLike(Version other) {
-      return row.place().equals(other.row.place())
-          && row.storageClass().equals(other.row.storageClass())
-          && tier() == other.tier();
+      return row.place().equals(other.row.place()) && hasClassOf(other);
+    }
+
+    /** Returns true if this is an earlier version whose body has only moved into a pack. */
+    boolean isPackedFrom(Version earlier) {
+      return earlier.row.place() instanceof ObjectRow.Place.Inline
+          && row.place() instanceof ObjectRow.Place.Striped
+          && row.modifiedMillis() == earlier.row.modifiedMillis()
+          && row.etag().equals(earlier.row.etag())
+          && hasClassOf(earlier);
+    }
+
+    private boolean hasClassOf(Version other) {
+      return row.storageClass().equals(other.row.storageClass()) && tier() == other.tier();
     }
   }
 
   private LedgerUpdate(Draft rows, long clock, Progress progress, boolean isMerge) {
     this.isMerge = isMerge;
+    packsBodies = RootState.featureLevelOf(rows) >= Content.Inline.PACKING_LEVEL;
     this.rows = rows;
     this.clock = clock;
     this.progress = progress;
@@ -159,7 +173,8 @@ final class LedgerUpdate {
     }
     if (version.row.place() instanceof ObjectRow.Place.Inline(long number)) {
       inlineContents.add(number);
-      if (version.row.annotations().count() == 0) {
+      if (version.row.annotations().count() == 0
+          && !(packsBodies && Content.Inline.isPackedLater(version.row.length()))) {
         return;
       }
     }
@@ -287,6 +302,9 @@ final class LedgerUpdate {
   private boolean needsReencoding(Optional<Version> before, Version after) {
     if (stripedAnnotations.contains(after.row.annotations().set())) {
       return true;
+    }
+    if (packsBodies && before.filter(after::isPackedFrom).isPresent()) {
+      return false;
     }
     // A merge brings the entries of the other partition along. Unpacked versions are queued
     // nevertheless, because that partition may have had no ledger when they were stored.

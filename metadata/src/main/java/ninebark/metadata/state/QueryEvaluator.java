@@ -107,6 +107,7 @@ public record QueryEvaluator(Rows rows) {
           new VersionWalk(rows, bucket, prefix, delimiter).page(after, limit);
       case Query.ListVersionStates(var bucket, var after, int limit) ->
           new VersionWalk(rows, bucket, "", "").states(after, limit);
+      case Query.ReadBodies read -> InlineBodies.read(rows, read);
       case Query.ReadReferences read ->
           new VersionReferenceWalk(rows)
               .page(

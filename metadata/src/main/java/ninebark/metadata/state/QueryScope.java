@@ -42,6 +42,7 @@ public sealed interface QueryScope {
       case Query.HeadObject(var bucket, var key, var _) -> at(bucket, key);
       case Query.ReadObject(var bucket, var key, var _) -> at(bucket, key);
       case Query.ReadVersions(var bucket, var versions) -> at(bucket, versions.getFirst().key());
+      case Query.ReadBodies read -> at(read.bucket(), read.versions().getFirst().key());
       case Query.ReadReferences read -> at(read.bucket(), read.versions().getFirst().key());
       case Query.ReadAnnotation(var bucket, var key, var _, var _) -> at(bucket, key);
       case Query.ListAnnotations list -> at(list.bucket(), list.key());

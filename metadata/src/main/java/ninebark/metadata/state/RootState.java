@@ -126,6 +126,7 @@ final class RootState {
       case Command.CollectShare collect -> QuotaShares.collect(batch, collect);
       case Command.GrantShare grant -> done(() -> QuotaShares.grant(batch, grant));
       case Command.AssignPartitionNumber() -> new Reply.PartitionNumber(batch.nextPartition());
+      case Command.MoveBodies move -> InlineBodies.move(batch, move);
       case Command.MoveStripes move -> StripeReplacement.evaluate(batch, move);
       case Command.ForgetTombstones forget -> Tombstones.forget(batch, forget);
       case Command.ForgetCompletedUploads(long beforeMillis, int limit) ->

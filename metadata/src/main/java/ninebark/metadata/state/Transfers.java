@@ -99,7 +99,7 @@ public final class Transfers {
         .map(row -> RecordRow.TRANSFER.decode(row.key(), row.value()));
   }
 
-  private static Optional<Transfer> find(Rows rows, BucketId bucket, ObjectKey key) {
+  static Optional<Transfer> find(Rows rows, BucketId bucket, ObjectKey key) {
     var at = RowKeys.transfer(bucket, key);
     return rows.get(Family.SYSTEM, at).map(row -> RecordRow.TRANSFER.decode(at, row));
   }

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import ninebark.metadata.Bucket;
@@ -36,13 +37,16 @@ import ninebark.metadata.raft.replica.RaftIndexTest;
 import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.replica.TestGroup;
+import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Seeds;
+import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -687,5 +691,51 @@ class IndexMirrorsTest {
         assertThat(has(running, bucket, key)).as(key).isTrue();
       }
     }
+  }
+
+  @Test
+  void a_mirror_gives_up_the_bodies_that_have_left_the_index() throws Exception {
+    insert("d1");
+
+    var copyCount = new AtomicInteger();
+    var rows =
+        new MirroredRows() {
+          @Override
+          public AppliedPosition applied() {
+            return AppliedPosition.NONE;
+          }
+
+          @Override
+          public Reserve reserve() {
+            return Reserve.NONE;
+          }
+
+          @Override
+          public void awaitApplied(long index, long deadlineNanos) {}
+
+          @Override
+          public void copy(Path into) throws IOException {
+            Files.createDirectory(into);
+            copyCount.incrementAndGet();
+          }
+
+          @Override
+          public Optional<Long> tableBytes() {
+            return Optional.of(1L << 20);
+          }
+        };
+    var old = Files.createDirectories(folder.resolve("d1/index-mirror/base-%019d".formatted(1)));
+    try (var bodies = new RandomAccessFile(old.resolve("7.blob").toFile(), "rw")) {
+      bodies.setLength(100 << 20);
+    }
+    try (var mirror = new Mirror(disks().getFirst().disk(), old.getParent(), false, 2, false)) {
+
+      Waiting.await(
+          () -> {
+            mirror.copyBaseIfDue(rows, folder.resolve("checkpoint"));
+            return Files.notExists(old);
+          });
+    }
+    assertThat(copyCount).hasValue(1);
   }
 }

@@ -130,6 +130,69 @@ class RocksRowStoreTest {
     }
   }
 
+  /** Writes eight blob files with 500 bodies of 12 KiB each, and returns their names. */
+  private List<String> fillWithBodies(RocksRowStore store) throws IOException {
+    for (int first = 0; first < 4_000; first += 500) {
+      change(store, IntStream.range(first, first + 500), IntStream.empty());
+    }
+    return blobFiles();
+  }
+
+  private static void change(RocksRowStore store, IntStream added, IntStream deleted)
+      throws IOException {
+    var changes = new Draft(store.live());
+    var body = new byte[12 << 10];
+    new Random(1).nextBytes(body);
+    added.forEach(row -> changes.put(Family.CONTENTS, key(row), body));
+    deleted.forEach(row -> changes.delete(Family.CONTENTS, key(row)));
+    store.write(changes, new AppliedPosition(1, store.applied().index() + 1));
+    store.flush();
+  }
+
+  private List<String> blobFiles() throws IOException {
+    try (var files = Files.list(folder.resolve("rows"))) {
+      return files.map(Path::toString).filter(name -> name.endsWith(".blob")).sorted().toList();
+    }
+  }
+
+  @Test
+  void a_few_overwrites_rewrite_no_file_of_bodies() throws Exception {
+    List<String> filled;
+    try (var memory = new RocksMemory(8 << 20, 64 << 20);
+        var store = RocksRowStore.open(folder.resolve("rows"), memory)) {
+      filled = fillWithBodies(store);
+      long before = store.bytes();
+      for (int round = 0; round < 8; round++) {
+        change(
+            store,
+            IntStream.of(4_000 + round),
+            IntStream.iterate(round, row -> row < 4_000, row -> row + 100));
+        assertThat(store.collectGarbage(Long.MAX_VALUE)).isFalse();
+      }
+      // The estimate falls when a compaction has found the deleted bodies.
+      Waiting.awaitAsserted(
+          Waiting.TIMEOUT, () -> assertThat(store.bytes()).isLessThan(before - 30 * (12 << 10)));
+    }
+    assertThat(blobFiles()).hasSize(16).containsAll(filled);
+  }
+
+  @Test
+  void files_that_are_mostly_garbage_are_rewritten_without_further_writes() throws Exception {
+    try (var memory = new RocksMemory(8 << 20, 64 << 20);
+        var store = RocksRowStore.open(folder.resolve("rows"), memory)) {
+      var filled = fillWithBodies(store);
+      long before = store.tableBytes();
+      change(store, IntStream.empty(), IntStream.range(0, 2_000).filter(row -> row % 10 != 0));
+      Waiting.awaitAsserted(
+          Waiting.TIMEOUT,
+          () -> {
+            assertThat(store.collectGarbage(Long.MAX_VALUE)).isFalse();
+            assertThat((double) store.tableBytes() / before).isLessThan(0.7);
+          });
+      assertThat(blobFiles()).containsAll(filled.subList(4, 8));
+    }
+  }
+
   /** Each partition of the index has a store, and all share the memory of one process. */
   @Test
   void many_stores_keep_a_few_small_rows_in_memory() throws Exception {

@@ -390,6 +390,11 @@ class IndexSnapshotsTest {
       }
     }
 
+    @Override
+    public boolean hasShrunkFrom(long tableBytes) {
+      return tableBytes > 2_000L * tables.size();
+    }
+
     /** Each object that a snapshot stores has one stripe, and takes one command. */
     @Override
     public Optional<Long> changeCount() {
@@ -515,5 +520,41 @@ class IndexSnapshotsTest {
     var takenAt = snapshots.take().takenAt();
     assertThat(IndexSnapshots.storedUntil(index, correct.plus(Duration.ofDays(1))))
         .contains(takenAt);
+  }
+
+  @Test
+  void the_first_snapshot_after_a_start_reads_only_the_new_tables() throws Exception {
+    index.submit(new Command.RaiseFeatureLevel(Snapshot.StoredFile.FINGERPRINT_LEVEL));
+    var replica = new LinkedTables();
+    replica.add(1, 1);
+    replica.add(2, 2);
+    var _ = snapshotsOf(replica).take();
+    replica.add(2, 3);
+
+    new SnapshotReader(stripes).restore(snapshotsOf(replica).take(), folder.resolve("restored"));
+
+    assertThat(readBytes()).isEqualTo(3_000);
+    assertThat(folder.resolve("restored/000002.sst"))
+        .hasSameBinaryContentAs(replica.tables.getLast());
+  }
+
+  @Test
+  void an_idle_index_that_has_shrunk_gives_up_its_large_snapshots() throws Exception {
+    var replica = new LinkedTables();
+    for (int number = 0; number < 5; number++) {
+      replica.add(number, number);
+    }
+    var snapshots = snapshotsOf(replica);
+    snapshots.takeIfChanged();
+    long stored = stripes.count;
+    replica.tables.subList(1, 5).clear();
+
+    for (int round = 0; round < 10; round++) {
+      snapshots.takeIfChanged();
+    }
+
+    var bucket = new SnapshotBucket(index, storage());
+    assertThat(bucket.keys(bucket.bucket(), SnapshotNames.files(0))).hasSize(1);
+    assertThat(stripes.count).isEqualTo(stored + SnapshotConfig.DEFAULT.keepCount());
   }
 }

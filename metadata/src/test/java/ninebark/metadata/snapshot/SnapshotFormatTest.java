@@ -20,12 +20,13 @@ class SnapshotFormatTest {
           new UUID(1, 2),
           Instant.ofEpochMilli(1_767_225_600_000L),
           List.of(
-              new StoredFile("CURRENT", 0, 0, List.of()),
+              new StoredFile("CURRENT", 0, 0, List.of(), ""),
               new StoredFile(
                   "000012.sst",
                   100,
                   -3,
-                  List.of(new Extent(new StripeId(5, -6), new GroupId(7), 100, 50)))),
+                  List.of(new Extent(new StripeId(5, -6), new GroupId(7), 100, 50)),
+                  "")),
           Map.of());
 
   private static final Snapshot WITH_NODES =

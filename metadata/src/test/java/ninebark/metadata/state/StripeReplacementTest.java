@@ -3,6 +3,7 @@ package ninebark.metadata.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
@@ -180,5 +182,41 @@ class StripeReplacementTest {
     assertThat(move(references().getFirst().reference(), FIRST, ELSEWHERE))
         .isEqualTo(new Reply.MoveStripes.BelowGcWatermark());
     assertThat(find(KEY).content()).isEqualTo(new Content.Striped(List.of(FIRST)));
+  }
+
+  private void putBody(int fill) {
+    var encrypted = new byte[5_000 + DataCipher.OVERHEAD_BYTES];
+    Arrays.fill(encrypted, (byte) fill);
+    var object =
+        new NewObject(
+            ETAG, 5_000, "STANDARD", OWNER, List.of(), List.of(), new Content.Inline(encrypted));
+    index.submit(new Command.PutObject(bucket().id(), KEY, object, Precondition.NONE));
+  }
+
+  private Command.MoveBodies moveOfBody(long partition, Extent to) {
+    var name = new Query.VersionName(KEY, VersionId.NULL);
+    var body = index.query(new Query.ReadBodies(bucket().id(), List.of(name))).found().getFirst();
+    return new Command.MoveBodies(
+        partition, bucket().id(), List.of(new Command.BodyMove(name, body.content(), to)));
+  }
+
+  @Test
+  void a_body_leaves_the_index_only_if_it_is_still_the_one_that_was_read() {
+    var blob = extent(9, 2, 5_000);
+    putBody(1);
+    var outdated = moveOfBody(0, blob);
+    putBody(2);
+    var before = find(KEY).info();
+    var current = moveOfBody(0, blob);
+
+    for (var refused : List.of(outdated, moveOfBody(1, blob), moveOfBody(0, ELSEWHERE))) {
+      assertThat(index.submit(refused)).isEqualTo(new Reply.MoveStripes.ReferenceChanged());
+    }
+    assertThat(index.submit(current)).isEqualTo(new Reply.MoveStripes.Moved(List.of()));
+
+    assertThat(find(KEY).content()).isEqualTo(new Content.Striped(List.of(blob)));
+    assertThat(find(KEY).info()).isEqualTo(before);
+    index.submit(new Command.DeleteObject(bucket().id(), KEY, Precondition.NONE));
+    assertThat(garbage()).containsExactly(blob);
   }
 }

@@ -33,6 +33,8 @@ import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.ShardRange;
+import ninebark.storagenode.ShortBody;
+import ninebark.storagenode.StoredForm;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.UnreadableException;
 import ninebark.storagenode.UnwritableException;
@@ -47,8 +49,8 @@ import org.slf4j.LoggerFactory;
  * Writes the packs of a {@link StripeStore} and reads their tables.
  *
  * <p>In a cluster it leaves the writing to the storage nodes, each of which runs this same class
- * for a {@link PackOrder}. Only a pack with blobs from a remote tier is written here, because nodes
- * have no access to providers.
+ * for a {@link PackOrder}. Only a pack with blobs from a remote tier or from the index is written
+ * here, because nodes have access to neither.
  *
  * <p>It takes no buffers of uploads, because those may be waiting for the space that a pack frees.
  * Threads: see {@link Packs}.
@@ -157,6 +159,20 @@ final class PackStore implements Packs {
     }
   }
 
+  @Override
+  public List<Extent> writeBodies(List<ShortBody> bodies, Target target) throws IOException {
+    store.users.open();
+    try {
+      awaitGroup(target);
+      return new PackWrite(target, Throttle.NONE).writeBodies(bodies);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while writing a pack");
+    } finally {
+      store.users.release();
+    }
+  }
+
   /** Fails before anything is read if no group can take all shards. */
   private void awaitGroup(Target target) throws IOException, InterruptedException {
     if (!hasGroup(target, true)) {
@@ -202,8 +218,11 @@ final class PackStore implements Packs {
 
   /** Returns the greatest length of the table of a pack with these blobs. */
   static long mostTableBytes(List<Extent> blobs) {
-    return ownerBytes(blobs.stream().mapToLong(Extent::storedLength).sum())
-        + (blobs.size() + 1L) * PackTableFormat.FIXED_BYTES;
+    return mostTableBytes(blobs.stream().mapToLong(Extent::storedLength).sum(), blobs.size());
+  }
+
+  private static long mostTableBytes(long blobBytes, int blobCount) {
+    return ownerBytes(blobBytes) + (blobCount + 1L) * PackTableFormat.FIXED_BYTES;
   }
 
   /** Reads stored bytes of an extent, piece by piece. */
@@ -266,6 +285,11 @@ final class PackStore implements Packs {
    */
   private record Fetched(int offset, long crc, Optional<StripeOwner> owner) {}
 
+  /** Puts the blobs into the buffer of a pack, and into its table. */
+  private interface Filler {
+    void fill(MemorySegment buffer) throws IOException, InterruptedException;
+  }
+
   /** Writes one pack. */
   private final class PackWrite {
     private final Target target;
@@ -288,10 +312,45 @@ final class PackStore implements Packs {
     }
 
     Map<Extent, Extent> write(List<Extent> blobs) throws IOException, InterruptedException {
+      Filler filler =
+          buffer -> {
+            var fetched = fetchAll(blobs, buffer);
+            for (var blob : blobs) {
+              if (fetched.containsKey(blob)) {
+                append(blob, fetched.get(blob), buffer);
+              }
+            }
+          };
+      var packed =
+          write(blobs.stream().mapToLong(Extent::storedLength).sum(), blobs.size(), filler);
+      var moved = new LinkedHashMap<Extent, Extent>();
+      for (int i = 0; i < copied.size(); i++) {
+        moved.put(copied.get(i), packed.get(i));
+      }
+      return moved;
+    }
+
+    List<Extent> writeBodies(List<ShortBody> bodies) throws IOException, InterruptedException {
+      Filler filler =
+          buffer -> {
+            for (var body : bodies) {
+              var stored = MemorySegment.ofArray(body.storedBytes());
+              buffer.asSlice(blobBytes).copyFrom(stored);
+              addEntry(body.form(), Crc.CRC32C.of(stored), NO_OWNER);
+            }
+          };
+      return write(
+          bodies.stream().mapToLong(body -> body.form().storedLength()).sum(),
+          bodies.size(),
+          filler);
+    }
+
+    /** Returns the extents of the blobs that the filler has added. */
+    private List<Extent> write(long mostBlobBytes, int mostCount, Filler filler)
+        throws IOException, InterruptedException {
       var scheme = store.disks.group(target.groups().getFirst()).scheme();
-      long mostBlobBytes = blobs.stream().mapToLong(Extent::storedLength).sum();
       ownerBytesLeft = ownerBytes(mostBlobBytes);
-      long mostBytes = mostBlobBytes + mostTableBytes(blobs);
+      long mostBytes = mostBlobBytes + mostTableBytes(mostBlobBytes, mostCount);
       long mostShardBytes =
           Math.max(mostBytes / scheme.k(), StripeShape.SHARD_TARGET_BYTES) + DiskFile.PAGE_BYTES;
       // The room for the table is mostly unused, and unused pages take no memory.
@@ -299,36 +358,26 @@ final class PackStore implements Packs {
       Optional<DegradedStripe> written;
       memory.acquire(kib);
       try {
-        written = fillAndStore(blobs, scheme, mostShardBytes * scheme.n());
+        written = fillAndStore(filler, scheme, mostShardBytes * scheme.n());
       } finally {
         memory.release(kib);
       }
-      if (written.isEmpty()) {
-        return Map.of();
-      }
-      var packed = PackTableFormat.blobs(verified(written.get()), blobBytes, entries);
-      var moved = new LinkedHashMap<Extent, Extent>();
-      for (int i = 0; i < copied.size(); i++) {
-        moved.put(copied.get(i), packed.get(i).extent());
-      }
-      return moved;
+      return written.isEmpty()
+          ? List.of()
+          : PackTableFormat.blobs(verified(written.get()), blobBytes, entries).stream()
+              .map(Blob::extent)
+              .toList();
     }
 
     /** Returns the written pack; empty if no blob can be read. */
-    private Optional<DegradedStripe> fillAndStore(
-        List<Extent> blobs, Scheme scheme, long bufferBytes)
+    private Optional<DegradedStripe> fillAndStore(Filler filler, Scheme scheme, long bufferBytes)
         throws IOException, InterruptedException {
       var arena = Arena.ofShared();
       Optional<StripeWrite> started = Optional.empty();
       try {
         var buffer = HugePages.allocate(arena, bufferBytes);
-        var fetched = fetchAll(blobs, buffer);
-        for (var blob : blobs) {
-          if (fetched.containsKey(blob)) {
-            append(blob, fetched.get(blob), buffer);
-          }
-        }
-        if (copied.isEmpty()) {
+        filler.fill(buffer);
+        if (entries.isEmpty()) {
           return Optional.empty();
         }
         var bytes = buffer.asByteBuffer().position(blobBytes);
@@ -437,12 +486,15 @@ final class PackStore implements Packs {
       if (fetched.offset != blobBytes) {
         MemorySegment.copy(buffer, fetched.offset, buffer, blobBytes, blob.storedLength());
       }
-      blobBytes += blob.storedLength();
-      crc = Crc.CRC32C.combine(crc, fetched.crc, blob.storedLength());
-      entries.add(
-          new PackTableFormat.Entry(
-              blob.encryptionId(), blob.length(), blob.plainLength(), fitting(owner)));
+      addEntry(StoredForm.of(blob), fetched.crc, fitting(owner));
       copied.add(blob);
+    }
+
+    private void addEntry(StoredForm blob, long blobCrc, StripeOwner owner) {
+      blobBytes += blob.storedLength();
+      crc = Crc.CRC32C.combine(crc, blobCrc, blob.storedLength());
+      entries.add(
+          new PackTableFormat.Entry(blob.encryptionId(), blob.length(), blob.plainLength(), owner));
     }
 
     private void appendTable(ByteBuffer into) {

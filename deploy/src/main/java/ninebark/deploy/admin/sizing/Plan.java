@@ -14,11 +14,13 @@ import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.garbage.GarbageCollector;
 import ninebark.lifecycle.pack.PackCompactor;
 import ninebark.lifecycle.pack.ReencodingWorker;
+import ninebark.metadata.Content;
 import ninebark.metadata.SplitLimits;
 import ninebark.scrubber.check.ConsistencyChecker;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.ShortBody;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
@@ -35,6 +37,9 @@ public final class Plan {
 
   /** The length of the rows of one object in the files of the index. */
   private static final double INDEX_BYTES_PER_OBJECT = 142;
+
+  /** The replicas of a cluster, or the index of a single server and its mirrors. */
+  private static final int INDEX_COPIES = 3;
 
   /** The filters and block indexes of these rows, which should stay in memory. */
   private static final double CACHED_BYTES_PER_OBJECT = 10;
@@ -254,7 +259,32 @@ public final class Plan {
 
   /** Returns the size of each copy of the index, without its logs and checkpoints. */
   public double indexBytes() {
-    return (double) store.objectCount() * INDEX_BYTES_PER_OBJECT;
+    return (double) store.objectCount() * INDEX_BYTES_PER_OBJECT + bodyBytesInIndex();
+  }
+
+  /** Returns the length of the small objects that stay in the index, or wait there for a pack. */
+  double bodyBytesInIndex() {
+    if (costs.objectBytes() <= Content.Inline.MAX_STAYING_BYTES) {
+      return space.dataBytes();
+    }
+    return newObjects.objectBytes() <= ShortBody.MAX_BYTES
+        ? Math.min(space.dataBytes(), (double) store.uploadedBytesPerDay())
+        : 0;
+  }
+
+  /** Returns the space of the index's snapshots on the drives. They share their unchanged files. */
+  double snapshotBytes() {
+    var scheme = standard.classes().kind(StorageClasses.STANDARD).scheme();
+    return indexBytes() * scheme.n() / scheme.k();
+  }
+
+  /**
+   * Returns the space of the live data in packs, of all copies of the index, and of its snapshots.
+   */
+  double totalBytes() {
+    return (space.dataBytes() - bodyBytesInIndex()) * costs.longTerm().n() / costs.longTerm().k()
+        + INDEX_COPIES * indexBytes()
+        + snapshotBytes();
   }
 
   /**

@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import ninebark.bench.units.ByteSizeConverter;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.storagenode.ShortBody;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.units.ByteSize;
@@ -201,8 +202,8 @@ public final class PlanCommand implements Callable<Integer> {
     require(network > 0 && Double.isFinite(network), "--network: expected more than 0 Gbit/s");
     require(azNetwork.orElse(1.0) > 0, "--az-network: expected more than 0 Gbit/s");
     require(
-        uploadSize.filter(size -> size.bytes() <= PlanText.INLINE_BYTES).isEmpty(),
-        "--upload-size: expected more than 16 KiB, because smaller objects lie in the index");
+        uploadSize.filter(size -> size.bytes() <= ShortBody.MAX_BYTES).isEmpty(),
+        "--upload-size: expected more than 16 KiB, because smaller objects begin in the index");
     require(objects >= 1, "--objects: expected 1 or more");
     require(
         data.filter(size -> size.bytes() < objects).isEmpty(),

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Locale;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.text.Table;
+import ninebark.metadata.Content;
+import ninebark.storagenode.ShortBody;
 import ninebark.storagenode.units.Amounts;
 
 /** The text of a {@link Plan}. Sizes are decimal, as those of drives are; only memory is binary. */
 public record PlanText(Plan plan) {
-  /** Bodies up to this length lie in the index instead of on the drives. */
-  static final double INLINE_BYTES = 16 << 10;
 
   /** Above this share, requests wait in the queues of the drives, and a rebuild has no room. */
   private static final double ADVISED_BUSY_SHARE = 0.8;
@@ -53,7 +53,7 @@ public record PlanText(Plan plan) {
     usable space  %s, with drives that are %s full%s
     data          %s in %s objects of %s; the drives are %s full
     memory        %s%s
-    index         %s, plus logs and checkpoints, %s
+    index         %s, plus logs and checkpoints, %s%s
     rebuild       %s for a failed drive, at %s/s beside the clients%s
     durability    %s
     """
@@ -82,6 +82,7 @@ public record PlanText(Plan plan) {
             plan.partitionCount() > 1
                 ? "in three copies on SSDs, as %d partitions".formatted(plan.partitionCount())
                 : "on each of three SSDs",
+            smallObjects(),
             time(plan.rebuildSeconds()),
             bytes(plan.rebuildBytesPerSecond()),
             store.isCluster() ? cluster() : "",
@@ -205,11 +206,9 @@ public record PlanText(Plan plan) {
           "Clients and background work need %s of each AZ's link. Connect the AZs faster."
               .formatted(percent(plan.azShare())));
     }
-    if (plan.costs().objectBytes() <= INLINE_BYTES) {
+    if (plan.costs().objectBytes() <= Content.Inline.MAX_STAYING_BYTES) {
       warnings.add(
-          ("Objects of at most 16 KiB lie in the index, not on the drives. So each SSD of the index"
-                  + " needs another %s, and the figures for the drives are too high.")
-              .formatted(bytes(plan.space().dataBytes())));
+          "Objects of at most 4 KiB stay in the index, so its SSDs must hold all data. The drives hold only its snapshots, and have less work than shown.");
     }
     var durability = plan.durability();
     if (durability.nines().value() < durability.goal()) {
@@ -245,5 +244,16 @@ public record PlanText(Plan plan) {
     return seconds > 10 * 365 * Plan.DAY_SECONDS
         ? "for ever"
         : Amounts.span(Duration.ofSeconds((long) seconds));
+  }
+
+  /** Returns a further line if the objects begin in the index, which then matters for the space. */
+  private String smallObjects() {
+    return plan.costs().objectBytes() > ShortBody.MAX_BYTES
+        ? ""
+        : "\nsmall objects %s of them are in the index, whose snapshots take %s; with all copies and parity, the store takes %s"
+            .formatted(
+                bytes(plan.bodyBytesInIndex()),
+                bytes(plan.snapshotBytes()),
+                bytes(plan.totalBytes()));
   }
 }

@@ -100,7 +100,8 @@ record VersionSender(
 
   /** Returns true if a version needs no request of its own. */
   static boolean isSmall(Query.StoredObject object) {
-    return object.content() instanceof Content.Inline
+    return object.info().length() <= Limits.INLINE_BYTES
+        && !(object.content() instanceof Content.Parts)
         && object.info().annotationCount() == 0
         && EncryptionHeaders.among(object.info().headers()).isEmpty();
   }

@@ -1,6 +1,7 @@
 package ninebark.gateway.s3.backend;
 
 import java.time.Duration;
+import ninebark.storagenode.ShortBody;
 
 /**
  * Limits of single S3 requests.
@@ -12,7 +13,7 @@ import java.time.Duration;
  */
 public record Limits(String region, boolean anyRegion, long maxPutBytes, Internal internal) {
   /** Bodies up to this size are stored in the index: stripes of so few bytes cost more. */
-  public static final int INLINE_BYTES = 16 * 1024;
+  public static final int INLINE_BYTES = ShortBody.MAX_BYTES;
 
   /** User metadata, names and values together; S3's limit. */
   public static final int MAX_METADATA_BYTES = 2 * 1024;

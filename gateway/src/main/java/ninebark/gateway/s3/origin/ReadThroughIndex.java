@@ -56,6 +56,7 @@ public record ReadThroughIndex(Index index, Origins origins, ObjectFetcher fetch
           queryAfterFetch(query, list.bucket(), list.key(), list.version());
       case Query.ReadVersions _,
           Query.ReadReferences _,
+          Query.ReadBodies _,
           Query.FindUpload _,
           Query.FindCompletedUpload _,
           Query.ListParts _,

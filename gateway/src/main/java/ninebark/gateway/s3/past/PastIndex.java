@@ -95,6 +95,7 @@ public record PastIndex(Index index, Instant moment, ClusterClock clock)
           Query.ReadObject _,
           Query.ReadVersions _,
           Query.ReadReferences _,
+          Query.ReadBodies _,
           Query.ReadAnnotation _,
           Query.ListAnnotations _,
           Query.FindUpload _,

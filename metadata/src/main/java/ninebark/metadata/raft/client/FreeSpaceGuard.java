@@ -6,6 +6,7 @@ import java.nio.file.FileStore;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
@@ -60,10 +61,17 @@ public final class FreeSpaceGuard implements AutoCloseable {
     void run(long spareBytes) throws IOException;
   }
 
+  /** The regular garbage collection of the local replica's files. */
+  public interface Collector {
+    /** Returns true if it should be called again soon. */
+    boolean run(long spareBytes) throws IOException;
+  }
+
   private final Optional<FileStore> device;
   private final Reserve reserve;
   private final Optional<IndexVoters> voters;
   private final Shrinker shrinker;
+  private final Collector collector;
   private final BackgroundLoop loop;
 
   /** True if the index can do without one replica, so that only the poll of all decides. */
@@ -80,9 +88,13 @@ public final class FreeSpaceGuard implements AutoCloseable {
    * @param voters all replicas, if there are several
    */
   public FreeSpaceGuard(
-      Optional<IndexFolder> folder, Optional<IndexVoters> voters, Shrinker shrinker)
+      Optional<IndexFolder> folder,
+      Optional<IndexVoters> voters,
+      Shrinker shrinker,
+      Collector collector)
       throws IOException {
     this.shrinker = shrinker;
+    this.collector = collector;
     this.device =
         folder.isPresent() ? Optional.of(Folders.fileSystem(folder.get().log())) : Optional.empty();
     reserve = folder.map(IndexFolder::reserve).orElse(Reserve.NONE);
@@ -165,12 +177,21 @@ public final class FreeSpaceGuard implements AutoCloseable {
     long free = deviceFreeBytes();
     if (free < SHRINK_BELOW_BYTES) {
       long start = System.nanoTime();
-      shrink(Math.max(0, free + IndexFolder.RESERVE_BYTES) / 2);
+      var _ =
+          inRocksDb(
+              () -> {
+                shrinker.run(Math.max(0, free + IndexFolder.RESERVE_BYTES) / 2);
+                return true;
+              });
       var pause = Duration.ofNanos(System.nanoTime() - start).multipliedBy(PAUSE_FACTOR);
       queryReplicas();
       return pause.compareTo(MIN_PAUSE) > 0 ? pause : MIN_PAUSE;
     }
+    boolean isCollecting = freeBytes() > 0 && inRocksDb(() -> collector.run(free / 2));
     long least = Math.min(freeBytes(), queryReplicas());
+    if (isCollecting) {
+      return MIN_INTERVAL;
+    }
     var untilFull = Duration.ofSeconds(Math.max(0, least) / FILL_BYTES_PER_SECOND);
     return untilFull.compareTo(MAX_INTERVAL) > 0
         ? MAX_INTERVAL
@@ -178,16 +199,11 @@ public final class FreeSpaceGuard implements AutoCloseable {
   }
 
   /** Runs on a platform thread, because RocksDB pins a virtual thread to its carrier. */
-  private void shrink(long spareBytes) throws IOException {
-    var task =
-        new FutureTask<>(
-            () -> {
-              shrinker.run(spareBytes);
-              return spareBytes;
-            });
+  private static boolean inRocksDb(Callable<Boolean> work) throws IOException {
+    var task = new FutureTask<>(work);
     Thread.ofPlatform().daemon().name("index-shrinking").start(task);
     try {
-      task.get();
+      return task.get();
     } catch (InterruptedException closing) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while shrinking the index");
@@ -296,6 +312,7 @@ public final class FreeSpaceGuard implements AutoCloseable {
           Command.ChangeReports _,
           Command.RecordAccess _,
           Command.MoveStripes _,
+          Command.MoveBodies _,
           Command.ForgetCompletedUploads _,
           Command.ForgetTombstones _,
           Command.TrimPartition _,

@@ -54,7 +54,7 @@ public final class RemoteIndex implements PartitionClient {
             config, clock, System::nanoTime, UUID.randomUUID(), client::propose, metrics);
     this.voters = new IndexVoters(group, client);
     this.featureGate = new FeatureLevelGate(this, Optional.of(voters), features);
-    this.freeSpace = new FreeSpaceGuard(Optional.empty(), Optional.of(voters), _ -> {});
+    this.freeSpace = new FreeSpaceGuard(Optional.empty(), Optional.of(voters), _ -> {}, _ -> false);
     this.queryBatcher = new QueryBatcher(client, metrics);
     metrics.gauge(
         "queue.commands", "Changes that wait for a Raft entry", this, i -> i.batcher.queued());

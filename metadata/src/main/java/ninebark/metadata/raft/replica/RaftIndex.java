@@ -67,6 +67,7 @@ import ninebark.metadata.raft.storage.ReplicaRows;
 import ninebark.metadata.raft.transport.NotLeaderException;
 import ninebark.metadata.raft.transport.ReplicaService.Kind;
 import ninebark.metadata.ratis.HardState;
+import ninebark.metadata.rocks.TableFiles;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Reserve;
@@ -159,7 +160,10 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     this.featureGate = new FeatureLevelGate(this, servers, options.features());
     this.freeSpace =
         new FreeSpaceGuard(
-            Optional.of(folder), servers.filter(_ -> role instanceof RootPartition), this::shrink);
+            Optional.of(folder),
+            servers.filter(_ -> role instanceof RootPartition),
+            this::shrink,
+            rows::collectGarbage);
     this.divergence = new DivergenceCheck(this, rows);
     this.followerReads = new FollowerReads(rows);
     this.batcher =
@@ -926,6 +930,11 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   @Override
   public void copyRows(Path into) throws IOException {
     rows.copy(into);
+  }
+
+  @Override
+  public boolean hasShrunkFrom(long tableBytes) {
+    return TableFiles.isMostlyGarbage(tableBytes, rows.tableBytes().orElse(tableBytes));
   }
 
   @Override

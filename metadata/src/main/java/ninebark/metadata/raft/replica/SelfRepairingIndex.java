@@ -586,6 +586,11 @@ public final class SelfRepairingIndex
   }
 
   @Override
+  public boolean hasShrunkFrom(long tableBytes) throws IOException {
+    return withReplica(index -> index.hasShrunkFrom(tableBytes));
+  }
+
+  @Override
   public Optional<Long> changeCount() throws IOException {
     return withReplica(RaftIndex::changeCount);
   }

@@ -200,6 +200,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     return switch (command) {
       case Command.Keyspace<?> each -> partitionOf(RowKeys.object(each.bucket(), each.key()));
       case Command.Requested(var _, var _, var inner) -> partitionOf(inner);
+      case Command.MoveBodies move -> byNumber.getOrDefault(move.partition(), first);
       case Command.MoveStripes move -> byNumber.getOrDefault(move.partition(), first);
       case Command.SaveReceived save -> byNumber.getOrDefault(save.partition(), first);
       case Command.Transferred(var _, var _, var inner) -> partitionOf(inner);

@@ -562,6 +562,31 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
     }
   }
 
+  /** See {@link RocksRowStore#collectGarbage}. */
+  public boolean collectGarbage(long spareBytes) throws IOException {
+    long stamp = lock.readLock();
+    try {
+      return !closed && store.collectGarbage(spareBytes);
+    } finally {
+      lock.unlockRead(stamp);
+    }
+  }
+
+  @Override
+  public Optional<Long> tableBytes() {
+    long stamp = lock.tryReadLock();
+    if (stamp == 0) {
+      return Optional.empty();
+    }
+    try {
+      return closed ? Optional.empty() : Optional.of(store.tableBytes());
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    } finally {
+      lock.unlockRead(stamp);
+    }
+  }
+
   /** Cancels a running {@link #shrink}, so that the rows can be closed. */
   public void stopShrinking() {
     store.stopShrinking();

@@ -1297,6 +1297,7 @@ class PartitionedIndexTest {
     for (var sample : RecordSamples.of(Query.class)) {
       var query = (Query<?>) sample;
       if ((query instanceof Query.ReadVersions read && read.versions().isEmpty())
+          || (query instanceof Query.ReadBodies bodies && bodies.versions().isEmpty())
           || (query instanceof Query.ReadReferences rows && rows.versions().isEmpty())) {
         continue;
       }
