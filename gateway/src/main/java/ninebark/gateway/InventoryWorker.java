@@ -25,6 +25,7 @@ import ninebark.gateway.s3.operation.BucketInventory;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.BucketView;
 import ninebark.metadata.Header;
 import ninebark.metadata.Index;
 import ninebark.metadata.Listing;
@@ -32,6 +33,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
+import ninebark.storagenode.background.TimedTurns;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
@@ -56,6 +58,8 @@ final class InventoryWorker implements Worker.Owner, AutoCloseable {
   private final DeliveryProblems refusals;
   private final InstantSource clock;
   private final BackgroundLoop loop;
+  private final BucketView<Bucket> withInventories;
+  private final TimedTurns<BucketId> turns = new TimedTurns<>();
   private volatile BooleanSupplier isActive = () -> false;
 
   InventoryWorker(
@@ -64,6 +68,9 @@ final class InventoryWorker implements Worker.Owner, AutoCloseable {
     this.writes = writes;
     this.refusals = refusals;
     this.clock = clock;
+    withInventories =
+        BucketView.ofSettings(
+            index, bucket -> !bucket.isHeld() && !InventoryDocument.FAMILY.ids(bucket).isEmpty());
     loop =
         new BackgroundLoop(
             "inventories",
@@ -87,25 +94,21 @@ final class InventoryWorker implements Worker.Owner, AutoCloseable {
     loop.start();
   }
 
-  /** Writes all inventories that are due. */
-  void writeDue() throws IOException {
-    var from = new BucketId(0);
-    while (true) {
-      var page = index.query(new Query.ListAllBuckets(from, PAGE));
-      for (var bucket : page.stream().filter(each -> !each.isHeld()).toList()) {
-        for (var id : InventoryDocument.FAMILY.ids(bucket)) {
-          var text =
-              index.query(new Query.ReadDocument(bucket.id(), InventoryDocument.FAMILY.name(id)));
-          if (text.isPresent()) {
-            var configuration = UUID.nameUUIDFromBytes(text.get().getBytes(UTF_8)).toString();
-            writeIfDue(bucket, InventoryDocument.read(text.get()), configuration);
-          }
-        }
+  /** Writes all inventories that are due. Those of large buckets go on beside the others. */
+  private void writeDue() throws IOException {
+    for (var bucket : withInventories.list()) {
+      turns.give(bucket.id(), TimedTurns.LENGTH, _ -> writeDue(bucket));
+    }
+  }
+
+  private void writeDue(Bucket bucket) throws IOException {
+    for (var id : InventoryDocument.FAMILY.ids(bucket)) {
+      var text =
+          index.query(new Query.ReadDocument(bucket.id(), InventoryDocument.FAMILY.name(id)));
+      if (text.isPresent()) {
+        var configuration = UUID.nameUUIDFromBytes(text.get().getBytes(UTF_8)).toString();
+        writeIfDue(bucket, InventoryDocument.read(text.get()), configuration);
       }
-      if (page.size() < PAGE) {
-        return;
-      }
-      from = new BucketId(page.getLast().id().value() + 1);
     }
   }
 
@@ -210,5 +213,6 @@ final class InventoryWorker implements Worker.Owner, AutoCloseable {
   @Override
   public void close() {
     loop.close();
+    turns.close();
   }
 }

@@ -615,6 +615,14 @@ public sealed interface Query<R> {
   }
 
   /**
+   * Lists the buckets whose settings or feeds have changed in the partition that is asked; see
+   * {@link BucketView}.
+   */
+  @Since(ChangedBuckets.LEVEL)
+  record ListChangedBuckets(ChangedBuckets.Subject subject, Optional<ChangedBuckets.Position> after)
+      implements OfRoot<ChangedBuckets> {}
+
+  /**
    * Lists the change feeds of all buckets in one partition.
    *
    * @param after the listing continues after this bucket

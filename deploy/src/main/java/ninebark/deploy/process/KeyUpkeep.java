@@ -15,10 +15,12 @@ import ninebark.deploy.membership.Machine;
 import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.AllBuckets;
+import ninebark.metadata.BucketId;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
 import ninebark.metadata.Reports;
+import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -144,11 +146,12 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
   }
 
   private boolean holdsDataAfterSetup() throws IOException {
-    var all = buckets.list();
-    if (all.stream()
+    // Buckets are listed by age, and one of the first two is not that of the index snapshots.
+    if (data.index.query(new Query.ListAllBuckets(new BucketId(0), 2)).stream()
+        .filter(bucket -> !bucket.name().equals(SnapshotNames.BUCKET))
         .anyMatch(bucket -> bucket.created().plus(SETUP_TIME).isBefore(clock.instant()))) {
-      for (var bucket : all) {
-        if (data.index.query(new Query.MeasureUse(bucket.id())).objects() > 0) {
+      for (var owner : buckets.owners()) {
+        if (data.index.query(new Query.MeasureAccount(owner)).use().objects() > 0) {
           return true;
         }
       }

@@ -119,7 +119,9 @@ class PlanCommandTest {
         .contains("its SSDs must hold all data", "6 TB of them are in the index");
     assertThat(run(EIGHT_DRIVES + "--objects 100M --data 1.2TB --uploads-per-day 10GB"))
         .contains("10 GB of them are in the index")
-        .containsPattern("the store takes (1\\.[7-9]|2\\.[0-2])\\d* TB");
+
+        // 1.19 TB in RS(4,4), and an index of 24 GB in three copies and in RS(5,3).
+        .contains("the store takes 2.49 TB");
     assertThat(run(EIGHT_DRIVES + "--objects 1M --data 0.1PB --uploads-per-day 0"))
         .contains("The data fills the drives to 125 %");
   }

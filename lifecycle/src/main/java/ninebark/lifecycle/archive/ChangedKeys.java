@@ -9,13 +9,17 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.lifecycle.archive.CatalogEntry.Item;
+import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.BucketView;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Command;
 import ninebark.metadata.ObjectInfo;
@@ -51,6 +55,10 @@ final class ChangedKeys {
   private final Instant now;
   private final WriterLimits limits;
   private final boolean isQueueFull;
+
+  /** The feeds of all buckets at the beginning of the round. */
+  private Map<BucketId, List<ChangeFeed>> knownFeeds = Map.of();
+
   private long scanNanos;
   private long scanBytes;
   private boolean isBehind;
@@ -73,6 +81,36 @@ final class ChangedKeys {
     this.now = now;
   }
 
+  /** Watches the buckets, and notes their feeds, so that an unchanged bucket needs no query. */
+  void watchAll(List<Bucket> buckets, BucketView<ChangeFeed> feeds) throws IOException {
+    knownFeeds = feeds.list().stream().collect(Collectors.groupingBy(feed -> feed.bucket().id()));
+    var renewals =
+        buckets.stream()
+            .filter(
+                bucket ->
+                    !bucket.isHeld() && !isWatched(knownFeeds.getOrDefault(bucket.id(), List.of())))
+            .map(bucket -> new Command.WatchChanges(bucket.id()))
+            .toList();
+    if (!renewals.isEmpty()) {
+      var _ = source.index().submitAll(renewals);
+    }
+  }
+
+  private boolean isWatched(List<ChangeFeed> feeds) {
+    return !feeds.isEmpty()
+        && feeds.stream()
+            .allMatch(
+                feed -> feed.watched().filter(now.minus(WATCH_INTERVAL)::isBefore).isPresent());
+  }
+
+  private boolean isUnchanged(BucketId bucket, BucketProgress before) {
+    var feeds = knownFeeds.getOrDefault(bucket, List.of());
+    return isWatched(feeds)
+        && feeds.stream()
+            .collect(Collectors.toMap(ChangeFeed::partition, ChangeFeed::last))
+            .equals(before.cursors());
+  }
+
   /** Returns true if changes were left for the next manifest. */
   boolean isBehind() {
     return isBehind;
@@ -83,7 +121,7 @@ final class ChangedKeys {
    */
   BucketProgress collect(BucketId bucket, BucketProgress before, Set<CatalogKey> keys)
       throws IOException {
-    var progress = readFeeds(bucket, before, keys);
+    var progress = isUnchanged(bucket, before) ? before : readFeeds(bucket, before, keys);
     before.retried().forEach(key -> keys.add(new CatalogKey(bucket.value(), key)));
     if (progress.scanned().plus(SCAN_INTERVAL).isBefore(now)) {
       progress = progress.scanning();
@@ -93,24 +131,12 @@ final class ChangedKeys {
         : progress.scannedTo(scan(bucket, progress.scanAfter().get(), keys), now);
   }
 
-  private List<ChangeFeed> watch(BucketId bucket) throws IOException {
-    var feeds = source.index().query(new Query.FindFeeds(bucket));
-    if (!feeds.isEmpty()
-        && feeds.stream()
-            .allMatch(
-                feed -> feed.watched().filter(now.minus(WATCH_INTERVAL)::isBefore).isPresent())) {
-      return feeds;
-    }
-    var _ = source.index().submit(new Command.WatchChanges(bucket));
-    return source.index().query(new Query.FindFeeds(bucket));
-  }
-
   private BucketProgress readFeeds(BucketId bucket, BucketProgress before, Set<CatalogKey> keys)
       throws IOException {
     var cursors = new HashMap<Long, Long>();
     boolean hasGap = false;
     long cursor = ChangeFeed.NOTHING;
-    for (var feed : watch(bucket)) {
+    for (var feed : source.index().query(new Query.FindFeeds(bucket))) {
       // A new partition continues the numbers of the partition from which it was split.
       cursor = before.cursors().getOrDefault(feed.partition(), cursor);
       var reached =

@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketView;
+import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Query;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.provider.Provider;
@@ -32,6 +34,7 @@ import ninebark.storagenode.provider.Provider;
  */
 public final class ManifestWriter {
   private final ArchiveSource source;
+  private final BucketView<ChangeFeed> feeds;
   private final ManifestChain chain;
   private final WriterLimits limits;
   private final RequestedWork requested = new RequestedWork();
@@ -66,6 +69,7 @@ public final class ManifestWriter {
       Optional<Manifest> head,
       WriterLimits limits) {
     this.source = source;
+    feeds = BucketView.ofFeeds(source.index(), _ -> true);
     this.limits = limits;
     chain = new ManifestChain(source, provider, cipher, head);
   }
@@ -195,6 +199,7 @@ public final class ManifestWriter {
               time,
               limits,
               head.map(Manifest::waitingCount).orElse(0));
+      changes.watchAll(buckets, feeds);
       var uploads = new LargeUploads(limits, runs::catalog, lastProgress, finishedParts);
       var archiver =
           new KeyArchiver(

@@ -3,9 +3,11 @@ package ninebark.lifecycle.rules;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import ninebark.metadata.AccessTier;
 import ninebark.metadata.Bucket;
@@ -29,6 +31,7 @@ import ninebark.metadata.lifecycle.DueAction;
 import ninebark.metadata.lifecycle.DueAction.Action;
 import ninebark.metadata.lifecycle.LifecycleDecision;
 import ninebark.metadata.lifecycle.LifecycleEvaluator;
+import ninebark.storagenode.Deadline;
 
 /**
  * One pass over a bucket that executes all due lifecycle actions. Progress is saved in the index
@@ -46,6 +49,9 @@ final class LifecyclePass {
   private LifecycleProgress progress;
   private Optional<BucketWalk.Versions> versions = Optional.empty();
   private Optional<BucketWalk.Uploads> uploads = Optional.empty();
+
+  /** The transitions of the current page that had not begun when the last turn ended. */
+  private List<Task> postponed = List.of();
 
   /**
    * @param from saved progress, or the start of a new pass
@@ -130,8 +136,8 @@ final class LifecyclePass {
     record Finished() implements Step {}
   }
 
-  /** Examines the next page and executes its due actions. */
-  Step step(StoreTime time) throws IOException {
+  /** Examines the next page and executes its due actions, as far as the turn lasts. */
+  Step step(StoreTime time, Deadline end) throws IOException {
     return switch (progress.stage()) {
       case Stage.Versions(var behind) -> {
         if (versions.isEmpty()) {
@@ -140,13 +146,16 @@ final class LifecyclePass {
                   new BucketWalk.Versions(
                       index, bucket.id(), rules.versionPrefixes(), behind, config.pageCount()));
         }
-        var page = versions.get().next();
-        if (page.isEmpty()) {
+        var page = postponed.isEmpty() ? versions.get().next() : List.<LifecycleCandidate>of();
+        if (page.isEmpty() && postponed.isEmpty()) {
           saveProgress(0, List.of(), new Stage.Uploads(Optional.empty()));
           yield new Step.Examined(0, List.of());
         }
-        var outcomes = execute(dueVersions(page, time));
-        saveProgress(page.size(), outcomes, new Stage.Versions(versions.get().lastKey()));
+        var outcomes = execute(page.isEmpty() ? postponed : dueVersions(page, time), end);
+        saveProgress(
+            page.size(),
+            outcomes,
+            new Stage.Versions(postponed.isEmpty() ? versions.get().lastKey() : behind));
         yield new Step.Examined(page.size(), outcomes);
       }
       case Stage.Uploads(var behind) -> {
@@ -161,7 +170,7 @@ final class LifecyclePass {
           saveProgress(0, List.of(), new Stage.Finished(time.earliest()));
           yield new Step.Finished();
         }
-        var outcomes = execute(dueUploads(page, time));
+        var outcomes = execute(dueUploads(page, time), end);
         saveProgress(page.size(), outcomes, new Stage.Uploads(uploads.get().lastKey()));
         yield new Step.Examined(page.size(), outcomes);
       }
@@ -318,7 +327,7 @@ final class LifecyclePass {
    * Executes the actions, oldest version of each key first, because the index checks an action
    * against the newer versions that exist at that time.
    */
-  private List<Outcome> execute(List<Task> tasks) throws IOException {
+  private List<Outcome> execute(List<Task> tasks, Deadline end) throws IOException {
     var expirations = new ArrayList<Task.Expiration>();
     var transitionsDue = new ArrayList<Task.Transition>();
     for (var task : tasks.reversed()) {
@@ -336,12 +345,21 @@ final class LifecyclePass {
               new Outcome.Expired(
                   expiration.command(), expiration.due(), expiration.bytes(), replies.get(i))));
     }
-    outcomes.addAll(
-        transitions.runConcurrently(
-            transitionsDue.stream()
-                .<Callable<Outcome>>map(transition -> () -> report(execute(transition)))
-                .toList()));
+    outcomes.addAll(executeUntil(end, transitionsDue));
     return outcomes;
+  }
+
+  /** Executes at least one transition, and postpones those that cannot begin within the turn. */
+  private List<Outcome> executeUntil(Deadline end, List<Task.Transition> due) throws IOException {
+    var next = new AtomicInteger();
+    Callable<Optional<Outcome>> task =
+        () ->
+            next.get() > 0 && end.left().isZero()
+                ? Optional.empty()
+                : Optional.of(report(execute(due.get(next.getAndIncrement()))));
+    var outcomes = transitions.runConcurrently(Collections.nCopies(due.size(), task));
+    postponed = List.copyOf(due.subList(next.get(), due.size()).reversed());
+    return outcomes.stream().flatMap(Optional::stream).toList();
   }
 
   private Outcome execute(Task.Transition transition) {

@@ -7,19 +7,22 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.lifecycle.rules.LifecyclePass.Outcome;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.BucketView;
 import ninebark.metadata.Command.LifecycleTarget;
 import ninebark.metadata.Index;
 import ninebark.metadata.LifecycleProgress;
@@ -32,9 +35,11 @@ import ninebark.metadata.StoreTime;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.lifecycle.DayLength;
 import ninebark.metadata.lifecycle.ExecutedAction;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Backlog;
 import ninebark.storagenode.background.Cost;
+import ninebark.storagenode.background.TimedTurns;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
@@ -42,14 +47,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Applies the lifecycle rules of all buckets. Each bucket with rules is examined once a day, and
- * whenever its settings change. Buckets take turns of several pages each; buckets without rules
- * cost nothing.
+ * whenever its settings change. Buckets take {@linkplain TimedTurns turns} of a second; buckets
+ * without rules cost nothing.
  *
  * <p>If two processes do this at the same time, no action is executed twice: the index refuses an
  * action if the version has changed since its evaluation.
  *
- * <p>Threads: one of its own, started by {@link #start}. {@link #runOnce} may also be called
- * directly, by one thread at a time; {@link #status} by any thread.
+ * <p>Threads: one of its own, started by {@link #start}, and one for each turn. {@link #runOnce}
+ * may also be called directly, by one thread at a time; {@link #status} by any thread.
  */
 public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LifecycleWorker.class);
@@ -68,7 +73,18 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
   private final MeterRegistry meters;
   private final Counter examined;
   private final Counter failures;
-  private final Map<BucketId, LifecyclePass> passes = new HashMap<>();
+  private final Map<BucketId, LifecyclePass> passes = new ConcurrentHashMap<>();
+
+  /** The last complete pass of each bucket, so that a bucket needs no turn until the next day. */
+  private final Map<BucketId, LifecycleProgress> finished = new ConcurrentHashMap<>();
+
+  private final BucketView<Bucket> withRules;
+  private final TimedTurns<BucketId> turns = new TimedTurns<>();
+  private final AtomicBoolean needsTurn = new AtomicBoolean();
+
+  /** The time until which the pages so far have used the configured rates. */
+  private final AtomicLong throttledUntil = new AtomicLong(System.nanoTime());
+
   private final BackgroundLoop loop;
 
   /** Set before the worker thread starts. */
@@ -93,6 +109,8 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
     this.config = config;
     this.meters = meters;
     day = config.day();
+    withRules =
+        BucketView.ofSettings(index, bucket -> bucket.documents().contains(source.document()));
     examined =
         Counter.builder("ninebark.lifecycle.examined")
             .description("Versions and uploads examined for lifecycle rules")
@@ -124,18 +142,13 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
   }
 
   private Duration runIfLeader() throws IOException {
-    try {
-      if (isBackgroundLeader.getAsBoolean()) {
-        return runOnce() ? Duration.ZERO : config.interval();
-      }
-      // Another process continues these passes from the progress saved in the index.
-      passes.clear();
-      waitingSince = Optional.empty();
-      return config.interval();
-    } catch (RuntimeException unexpected) {
-      passes.clear();
-      throw unexpected;
+    if (isBackgroundLeader.getAsBoolean()) {
+      return giveTurns(TimedTurns.LENGTH) ? Duration.ZERO : config.interval();
     }
+    // Another process continues these passes from the progress saved in the index.
+    passes.clear();
+    waitingSince = Optional.empty();
+    return config.interval();
   }
 
   /**
@@ -153,42 +166,61 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Gives each bucket with rules one turn.
+   * Gives each bucket with rules one turn, which only its number of pages limits.
    *
    * @return true if a bucket needs another turn at once
    */
   public boolean runOnce() throws IOException {
-    boolean more = false;
-    Optional<Instant> oldest = Optional.empty();
+    return giveTurns(Duration.ofDays(1));
+  }
+
+  private boolean giveTurns(Duration length) throws IOException {
     var tiered = ids(tieredBuckets());
     var buckets = buckets();
     for (var bucket : buckets) {
       if (Thread.currentThread().isInterrupted()) {
         return false;
       }
-      try {
-        more |= runOnce(bucket, tiered.contains(bucket.id()));
-      } catch (IOException failure) {
-        // The failed page was not executed completely, so the next turn continues from the saved
-        // progress.
-        passes.remove(bucket.id());
-        if (!Thread.currentThread().isInterrupted()) {
-          failures.increment();
-          LOG.warn(
-              "lifecycle of {}: turn failed, the next one continues: {}",
-              bucket.name(),
-              failure.toString());
-        }
-      }
-      var pass = Optional.ofNullable(passes.get(bucket.id()));
-      if (pass.isPresent()
-          && (oldest.isEmpty() || pass.get().waitingSince().isBefore(oldest.get()))) {
-        oldest = Optional.of(pass.get().waitingSince());
+      var last = finished.get(bucket.id());
+      if (last == null || !isCompleteToday(bucket, last, clock.earliest())) {
+        turns.give(bucket.id(), length, end -> takeTurn(bucket, tiered.contains(bucket.id()), end));
       }
     }
+    boolean isRunning = turns.awaitOverdue(needsTurn.get() ? Duration.ZERO : length);
     passes.keySet().retainAll(ids(buckets));
-    waitingSince = oldest;
-    return more;
+    finished.keySet().retainAll(ids(buckets));
+    waitingSince =
+        passes.values().stream().map(LifecyclePass::waitingSince).min(Comparator.naturalOrder());
+    return needsTurn.getAndSet(false) || isRunning;
+  }
+
+  private void takeTurn(Bucket bucket, boolean tiered, Deadline end) {
+    try {
+      if (examine(bucket, tiered, end)) {
+        needsTurn.set(true);
+      }
+    } catch (IOException failure) {
+      // The failed page was not executed completely, so the next turn continues from the saved
+      // progress.
+      passes.remove(bucket.id());
+      if (!Thread.currentThread().isInterrupted()) {
+        failures.increment();
+        LOG.warn(
+            "lifecycle of {}: turn failed, the next one continues: {}",
+            bucket.name(),
+            failure.toString());
+      }
+    } catch (RuntimeException bug) {
+      passes.remove(bucket.id());
+      throw bug;
+    }
+  }
+
+  private boolean isCompleteToday(Bucket bucket, LifecycleProgress last, Instant now) {
+    return last.epoch() == bucket.epoch()
+        && last.stage() instanceof Stage.Finished
+        && !StoreTime.isInFuture(last.started(), now)
+        && day.dayOf(last.started()) >= day.dayOf(now);
   }
 
   private static Set<BucketId> ids(List<Bucket> buckets) {
@@ -197,10 +229,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
 
   /** Returns the buckets that have rules, or versions whose access tier may change. */
   private List<Bucket> buckets() throws IOException {
-    var buckets =
-        all(
-            after ->
-                new Query.ListBucketsWithDocument(source.document(), after, BUCKETS_PER_QUERY));
+    var buckets = new ArrayList<>(withRules.list());
     var lastProgress = ids(buckets);
     tieredBuckets().stream()
         .filter(bucket -> !lastProgress.contains(bucket.id()))
@@ -209,23 +238,20 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
   }
 
   private List<Bucket> tieredBuckets() throws IOException {
-    return all(after -> new Query.ListTieredBuckets(after, BUCKETS_PER_QUERY));
-  }
 
-  private List<Bucket> all(Function<Optional<BucketId>, Query<List<Bucket>>> query)
-      throws IOException {
     var buckets = new ArrayList<Bucket>();
     Optional<BucketId> after = Optional.empty();
     List<Bucket> page;
     do {
-      page = index.query(query.apply(after));
+      page = index.query(new Query.ListTieredBuckets(after, BUCKETS_PER_QUERY));
       buckets.addAll(page);
       after = page.isEmpty() ? after : Optional.of(page.getLast().id());
     } while (page.size() == BUCKETS_PER_QUERY);
     return buckets;
   }
 
-  private boolean runOnce(Bucket bucket, boolean tiered) throws IOException {
+  /** Returns true if the bucket needs another turn at once. */
+  private boolean examine(Bucket bucket, boolean tiered, Deadline end) throws IOException {
     if (bucket.isHeld()) {
       passes.remove(bucket.id());
       return false;
@@ -236,7 +262,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
     }
     for (int page = 0; page < config.internal().pagesPerTurn(); page++) {
       long startedNanos = System.nanoTime();
-      switch (pass.get().step(clock.time())) {
+      switch (pass.get().step(clock.time(), end)) {
         case LifecyclePass.Step.Finished() -> {
           passes.remove(bucket.id());
           return false;
@@ -254,6 +280,9 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
       if (Thread.currentThread().isInterrupted()) {
         return false;
       }
+      if (end.left().isZero()) {
+        break;
+      }
     }
     return true;
   }
@@ -270,9 +299,8 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
             .query(new Query.FindLifecycleProgress(bucket.id()))
             .filter(progress -> progress.epoch() == bucket.epoch())
             .filter(progress -> !StoreTime.isInFuture(progress.started(), now));
-    if (lastProgress.isPresent()
-        && lastProgress.get().stage() instanceof Stage.Finished
-        && day.dayOf(lastProgress.get().started()) >= day.dayOf(now)) {
+    if (lastProgress.isPresent() && isCompleteToday(bucket, lastProgress.get(), now)) {
+      finished.put(bucket.id(), lastProgress.get());
       return Optional.empty();
     }
     var rules = source.rules(bucket, tiered);
@@ -448,10 +476,12 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
         Math.max(
             examinedCount / (double) LifecycleConfig.VERSIONS_PER_SECOND,
             actionCount / (double) config.actionsPerSecond());
-    long remaining = startedNanos + (long) (seconds * 1e9) - System.nanoTime();
+    long until =
+        throttledUntil.updateAndGet(last -> Math.max(last, startedNanos) + (long) (seconds * 1e9));
+    long remaining = until - System.nanoTime();
     while (remaining > 0 && !Thread.currentThread().isInterrupted()) {
       LockSupport.parkNanos(remaining);
-      remaining = startedNanos + (long) (seconds * 1e9) - System.nanoTime();
+      remaining = until - System.nanoTime();
     }
   }
 
@@ -485,5 +515,6 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
   @Override
   public void close() {
     loop.close();
+    turns.close();
   }
 }

@@ -102,7 +102,9 @@ public final class TransitionWorker {
   private final LongSupplier contentIds;
   private final int concurrency;
 
-  /** Limits the copies in a cluster's gateway, which take the buffers of uploads. */
+  /**
+   * Limits the copies in this process, which take the buffers of uploads. Buckets get it in turn.
+   */
   private final Semaphore ownCopies;
 
   private final BooleanSupplier isBusy;
@@ -306,6 +308,15 @@ public final class TransitionWorker {
       };
     } catch (IOException failure) {
       return new Result.Failed(failure);
+    }
+  }
+
+  private void awaitOwnCopy() throws InterruptedIOException {
+    try {
+      ownCopies.acquire();
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted during a transition");
     }
   }
 
@@ -572,15 +583,13 @@ public final class TransitionWorker {
         List<Extent> from, ETag md5, long offset, RecoveryRecord recoveryRecord)
         throws IOException {
       try {
-        if (stripes.packs().nodeCount() == 0) {
-          return copyHere(from, md5, offset, recoveryRecord);
-        }
-        if (!isLeaving
+        if (stripes.packs().nodeCount() > 0
+            && !isLeaving
             && from.stream().noneMatch(extent -> extent.location() instanceof Extent.Remote)
             && stripes.matchCompression(from, kind.compression())) {
           return copyOnNodes(from);
         }
-        ownCopies.acquireUninterruptibly();
+        awaitOwnCopy();
         try {
           return copyHere(from, md5, offset, recoveryRecord);
         } finally {

@@ -14,7 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import ninebark.erasure.Scheme;
 import ninebark.lifecycle.rules.LifecyclePreview.Horizon;
 import ninebark.lifecycle.rules.LifecyclePreview.Tally;
 import ninebark.metadata.AccountId;
@@ -29,6 +33,7 @@ import ninebark.metadata.DocumentName;
 import ninebark.metadata.ETag;
 import ninebark.metadata.Index;
 import ninebark.metadata.LifecycleCandidate;
+import ninebark.metadata.LifecycleProgress;
 import ninebark.metadata.LifecycleProgress.Stage;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
@@ -36,6 +41,7 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.ReplicationMark;
 import ninebark.metadata.Reply;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
@@ -51,7 +57,10 @@ import ninebark.metadata.lifecycle.LifecycleRule.When;
 import ninebark.metadata.lifecycle.LifecycleRules;
 import ninebark.metadata.lifecycle.LifecycleRules.SmallObjects;
 import ninebark.metadata.lifecycle.RemoteClasses;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.fixture.MemoryStripes;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Test;
 
 class LifecycleWorkerTest {
@@ -440,5 +449,85 @@ class LifecycleWorkerTest {
         .filter(version -> version.kind() instanceof LifecycleCandidate.Kind.Stored)
         .map(version -> version.key().value())
         .toList();
+  }
+
+  @Test
+  void a_bucket_whose_work_hangs_does_not_hold_up_the_next_bucket() throws Exception {
+    books.put("r", book(rule("r", "", 1)));
+    for (var name : List.of("slow", "other")) {
+      create(name, 30);
+      rules(name, "r");
+    }
+    now = now.plus(Duration.ofDays(4));
+    var gate = new CompletableFuture<Void>();
+    try (var worker = worker(index)) {
+      worker.onAction(
+          action -> {
+            if (action.bucket().name().value().equals("slow")) {
+              gate.join();
+            }
+          });
+      worker.start(() -> true);
+
+      Waiting.await(() -> objects("other") == 0);
+      assertThat(objects("slow")).isPositive();
+
+      gate.complete(null);
+      Waiting.await(() -> objects("slow") == 0);
+    }
+  }
+
+  @Test
+  void transitions_that_do_not_fit_into_a_turn_are_executed_in_the_next_turns() throws IOException {
+    create("bucket", 5);
+    var rule =
+        new LifecycleRule(
+            Optional.empty(),
+            true,
+            new Filter("", Filter.ALL.tags(), OptionalLong.of(1), Filter.ALL.smallerThan()),
+            Optional.empty(),
+            List.of(new LifecycleRule.Transition(new When.AfterDays(1), "GLACIER")),
+            Optional.empty(),
+            List.of(),
+            OptionalInt.empty());
+    var stripes = new MemoryStripes(700);
+    var kind = StripeKind.of(Scheme.rs(6, 2));
+    var transitions =
+        new TransitionWorker(
+            index,
+            stripes,
+            () -> Map.of("STANDARD", kind, "GLACIER", kind),
+            RemoteClasses.NONE,
+            stripes::map,
+            () -> 1,
+            () -> false,
+            CONFIG);
+    now = now.plus(Duration.ofDays(4));
+    var bucket = bucket("bucket");
+    var start =
+        new LifecycleProgress(
+            bucket.id(), bucket.epoch(), now, 0, 0, new Stage.Versions(Optional.empty()));
+    var count = new AtomicInteger();
+    var pass =
+        new LifecyclePass(
+            index,
+            bucket,
+            book(rule),
+            CONFIG,
+            transitions,
+            start,
+            now,
+            _ -> count.incrementAndGet());
+    var time = StoreTime.at(now.toEpochMilli());
+
+    var _ = pass.step(time, Deadline.after(Duration.ZERO));
+    assertThat(count).hasValueBetween(1, CONFIG.internal().transitionsAtOnce());
+    assertThat(stage("bucket")).as("a successor repeats the page").isEqualTo(start.stage());
+
+    var _ = pass.step(time, Deadline.after(DAY));
+    assertThat(count).hasValue(5);
+    assertThat(
+            index.query(new Query.FindLifecycleProgress(bucket.id())).orElseThrow().actionCount())
+        .isEqualTo(5);
   }
 }

@@ -6,11 +6,14 @@ import io.micrometer.core.instrument.Tags;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import ninebark.metadata.AllBuckets;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketView;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
@@ -25,6 +28,7 @@ public final class QuotaMonitor implements Worker.Owner, AutoCloseable {
 
   private final Index index;
   private final AllBuckets buckets;
+  private final BucketView<Bucket> withQuota;
   private final GaugeTable ratios;
   private final BackgroundLoop loop;
   private volatile List<QuotaUse> newest = List.of();
@@ -32,6 +36,7 @@ public final class QuotaMonitor implements Worker.Owner, AutoCloseable {
   private QuotaMonitor(Index index, AllBuckets buckets, MeterRegistry meters) {
     this.index = index;
     this.buckets = buckets;
+    withQuota = BucketView.ofSettings(index, bucket -> !bucket.quota().equals(Quota.NONE));
     ratios =
         new GaugeTable(
             MultiGauge.builder("ninebark.quota.used.ratio")
@@ -73,12 +78,18 @@ public final class QuotaMonitor implements Worker.Owner, AutoCloseable {
   /** Measures all buckets and accounts with a quota. */
   public List<QuotaUse> measure() throws IOException {
     var found = new ArrayList<QuotaUse>();
-    for (var bucket : buckets.list()) {
-      if (!bucket.quota().equals(Quota.NONE)) {
-        found.add(QuotaUse.of(bucket, index.query(new Query.MeasureUse(bucket.id()))));
-      }
+    var owners = buckets.owners();
+    var limited =
+        withQuota.list().stream()
+            .filter(bucket -> owners.contains(bucket.owner()))
+            .sorted(
+                Comparator.<Bucket>comparingInt(bucket -> owners.indexOf(bucket.owner()))
+                    .thenComparing(bucket -> bucket.name().value()))
+            .toList();
+    for (var bucket : limited) {
+      found.add(QuotaUse.of(bucket, index.query(new Query.MeasureUse(bucket.id()))));
     }
-    for (var account : buckets.owners()) {
+    for (var account : owners) {
       var stored = index.query(new Query.MeasureAccount(account));
       if (!stored.quota().equals(Quota.NONE)) {
         found.add(QuotaUse.of(account, stored));

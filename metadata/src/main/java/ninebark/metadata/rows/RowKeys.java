@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
+import ninebark.metadata.ChangedBuckets;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.GarbageId;
 import ninebark.metadata.ObjectKey;
@@ -45,6 +46,8 @@ import ninebark.storagenode.StripeId;
  *            "C" created-millis(8) serial(8)                the corrected creation time of a stripe
  *            "E" class                                      progress of its re-encoding
  *            "M" bucket(8) escaped-key                      a rename to another partition
+ *            "J" subject                                    number of changes in a journal of buckets
+ *            "J" subject slot(8)                            one of its last changes
  *            "trimmed"                                      no rows of other partitions are left
  *            "X" family "/" first-key                       how far this range of rows is trimmed
  * BUCKETS    "n" name                                       root: the bucket
@@ -537,6 +540,25 @@ public final class RowKeys {
         .array();
   }
 
+  public static byte[] journalCount(ChangedBuckets.Subject subject) {
+    return ascii("J" + subject.name());
+  }
+
+  public static byte[] journalSlot(ChangedBuckets.Subject subject, long slot) {
+    var prefix = journalCount(subject);
+    return ByteBuffer.allocate(prefix.length + 8).put(prefix).putLong(slot).array();
+  }
+
+  /** Returns true for a key of BUCKETS that {@link #bucketId} has made. */
+  public static boolean isBucketId(byte[] key) {
+    return key[0] == 'i';
+  }
+
+  /** Returns the bucket of such a key, or of any key of CHANGES. */
+  public static BucketId taggedBucketOf(byte[] key) {
+    return new BucketId(ByteBuffer.wrap(key, 1, 8).getLong());
+  }
+
   public static byte[] feed(BucketId bucket) {
     return tagged('f', bucket.value());
   }
@@ -573,10 +595,6 @@ public final class RowKeys {
   /** Returns the prefix of the rows with the consumers of all buckets. */
   public static byte[] feeds() {
     return ascii("n");
-  }
-
-  public static BucketId consumersOf(byte[] key) {
-    return new BucketId(ByteBuffer.wrap(key, 1, 8).getLong());
   }
 
   // GARBAGE, STRIPES, COUNTERS

@@ -137,6 +137,7 @@ final class Batch {
   void saveState() {
     saveChanges();
     LedgerUpdate.apply(draft, clock(), ledgerStep, isMerge);
+    BucketJournal.record(draft, clock());
     state.save(draft);
     counters.forEach((bucket, use) -> use.save(bucket, draft));
     accounts.forEach(

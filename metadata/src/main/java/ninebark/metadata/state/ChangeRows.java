@@ -617,7 +617,7 @@ final class ChangeRows {
     var from = after.map(RowKeys::consumers).map(RowKeys::justAfter).orElseGet(RowKeys::feeds);
     var partition = PartitionState.boundsOf(rows);
     return rows.first(limit, Family.CHANGES, from, RowKeys.after(RowKeys.feeds())).stream()
-        .flatMap(row -> feed(rows, partition, RowKeys.consumersOf(row.key())).stream())
+        .flatMap(row -> feed(rows, partition, RowKeys.taggedBucketOf(row.key())).stream())
         .toList();
   }
 

@@ -48,7 +48,6 @@ final class LedgerUpdate {
   private final long clock;
   private final Progress progress;
   private final boolean isMerge;
-  private final boolean packsBodies;
 
   /** The changes of stripes and totals, which are summed up so that each row is written once. */
   private final Map<Ledger.Position, Ledger.Stripe> stripeChanges = new TreeMap<>();
@@ -99,7 +98,7 @@ final class LedgerUpdate {
 
   private LedgerUpdate(Draft rows, long clock, Progress progress, boolean isMerge) {
     this.isMerge = isMerge;
-    packsBodies = RootState.featureLevelOf(rows) >= Content.Inline.PACKING_LEVEL;
+
     this.rows = rows;
     this.clock = clock;
     this.progress = progress;
@@ -174,11 +173,15 @@ final class LedgerUpdate {
     if (version.row.place() instanceof ObjectRow.Place.Inline(long number)) {
       inlineContents.add(number);
       if (version.row.annotations().count() == 0
-          && !(packsBodies && Content.Inline.isPackedLater(version.row.length()))) {
+          && !(Content.Inline.isPackedLater(version.row.length()) && packsBodies())) {
         return;
       }
     }
     striped.put(RowKeys.versionId(version.object, version.row.version()), version);
+  }
+
+  private boolean packsBodies() {
+    return RootState.featureLevelOf(rows) >= Content.Inline.PACKING_LEVEL;
   }
 
   private void count(Version version, int sign) {
@@ -303,7 +306,7 @@ final class LedgerUpdate {
     if (stripedAnnotations.contains(after.row.annotations().set())) {
       return true;
     }
-    if (packsBodies && before.filter(after::isPackedFrom).isPresent()) {
+    if (before.filter(after::isPackedFrom).isPresent() && packsBodies()) {
       return false;
     }
     // A merge brings the entries of the other partition along. Unpacked versions are queued

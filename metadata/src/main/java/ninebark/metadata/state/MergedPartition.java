@@ -82,7 +82,7 @@ final class MergedPartition {
       return Optional.of("uploads of a deleted bucket are being removed");
     }
     for (var row : rows.all(Family.CHANGES, RowKeys.feeds())) {
-      var id = RowKeys.consumersOf(row.key());
+      var id = RowKeys.taggedBucketOf(row.key());
       var bucket = batch.bucket(id);
       if (batch.bounds().has(id) && bucket.map(Bucket::hasConsumers).orElse(true)) {
         return Optional.of(

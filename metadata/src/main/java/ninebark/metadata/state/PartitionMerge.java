@@ -120,7 +120,7 @@ public final class PartitionMerge {
           .forEach(row -> batch.rows().put(Family.SYSTEM, row.key(), row.value()));
     }
     for (var row : next.all(Family.CHANGES, RowKeys.feeds())) {
-      ChangeRows.take(batch, next, RowKeys.consumersOf(row.key()));
+      ChangeRows.take(batch, next, RowKeys.taggedBucketOf(row.key()));
     }
     batch.take(boundsOfNext, IndexState.of(next));
     return deleted;
@@ -305,7 +305,7 @@ public final class PartitionMerge {
 
   private void addFeeds(PartitionBounds boundsOfNext) throws IOException {
     for (var row : next.all(Family.CHANGES, RowKeys.feeds())) {
-      var bucket = RowKeys.consumersOf(row.key());
+      var bucket = RowKeys.taggedBucketOf(row.key());
       // Others are copies from the time of a split.
       if (boundsOfNext.has(bucket) && isTaken(bucket)) {
         while (!ChangeRows.merge(batch.rows(), next, bucket, PAGE)) {

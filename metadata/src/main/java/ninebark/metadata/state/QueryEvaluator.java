@@ -191,6 +191,7 @@ public record QueryEvaluator(Rows rows) {
       case Query.FindSharedStripes(var stripes) ->
           stripes.stream().filter(stripe -> GarbageQueue.isShared(rows, stripe)).toList();
       case Query.ListReferences(var from, int limit) -> new ReferenceWalk(rows, limit).page(from);
+      case Query.ListChangedBuckets list -> BucketJournal.list(rows, list);
       case Query.ListFeeds(var after, int limit) -> ChangeRows.feeds(rows, after, limit);
       case Query.FindFeeds(var bucket) -> ChangeRows.feed(rows, bucket).stream().toList();
       case Query.FindFeed(var bucket, var _) -> ChangeRows.feed(rows, bucket);

@@ -167,8 +167,9 @@ class IndexStateMachineTest {
     assertThat(evaluate(new Envelope(SUBMITTER, 2, 0, now), put(bucket, stripes(1))))
         .isEqualTo(new Outcome.RepliesExpired());
     assertThat(rows.size(Family.SYSTEM))
-        .as("the level, the ledger, the state, the submitter, and the replies of the last batch")
-        .isEqualTo(5);
+        .as(
+            "the level, the ledger, the state, the submitter, the replies of the last batch, and two rows of the journal of buckets")
+        .isEqualTo(7);
   }
 
   @Test

@@ -35,6 +35,8 @@ import ninebark.lifecycle.backup.BackupStatus;
 import ninebark.lifecycle.rules.AbandonedUploads;
 import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.lifecycle.tier.TierStatus;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketView;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.FailedCommandMonitor;
@@ -182,6 +184,8 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   private volatile List<String> migrating = List.of();
   private volatile StatusSnapshot.Recovery lastRecovery = StatusSnapshot.Recovery.NONE;
   private int collections;
+
+  private final BucketView<Bucket> migrations;
   private final Deque<SlowParts> recentlySlow =
       new ArrayDeque<>(Collections.nCopies(SLOW_COLLECTIONS, SlowParts.NONE));
   private volatile SlowParts lastinglySlow = SlowParts.NONE;
@@ -195,6 +199,10 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   private StatusCollector(Sources sources, InstantSource clock, MeterRegistry meters) {
     this.sources = sources;
+    migrations =
+        BucketView.ofSettings(
+            sources.index(),
+            bucket -> bucket.hasOrigin() || bucket.documents().contains(DocumentName.COPYING));
     this.clock = clock;
     keys = new RecentResult<>(Duration.ZERO, sources.keys());
     index =
@@ -265,16 +273,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   private Duration collect() {
     if (collections++ % COLLECTIONS_PER_SEARCH == 0) {
-      migrating =
-          Stream.of(DocumentName.COPYING, DocumentName.ORIGIN)
-              .flatMap(
-                  state ->
-                      query(
-                          new Query.ListBucketsWithDocument(state, Optional.empty(), MAX_MIGRATING))
-                          .stream())
-              .flatMap(List::stream)
-              .map(bucket -> bucket.name().value())
-              .toList();
+      migrating = migratingBuckets();
     }
     index =
         new IndexState(
@@ -321,6 +320,17 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         .findFirst()
         .map(IndexPeer::az)
         .orElse("?");
+  }
+
+  private List<String> migratingBuckets() {
+    try {
+      return migrations.list().stream()
+          .limit(MAX_MIGRATING)
+          .map(bucket -> bucket.name().value())
+          .toList();
+    } catch (IOException offline) {
+      return List.of();
+    }
   }
 
   private <R> Optional<R> query(Query<R> query) {

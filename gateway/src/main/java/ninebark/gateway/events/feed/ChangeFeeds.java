@@ -8,32 +8,46 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
-import ninebark.metadata.BucketId;
+import java.util.stream.Collectors;
+import ninebark.metadata.BucketView;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
 
 /**
  * Looks for new changes in the feeds of all buckets, for all senders. Adds those that are due, and
- * removes those that all consumers have received. Threads: one.
+ * removes those that all consumers have received.
+ *
+ * <p>A round reads only the feeds that have changed. The changes of watched and deleted buckets are
+ * removed by their age instead, for which an hourly pass lists all feeds. That work is spread over
+ * the rounds, so it delays no event.
+ *
+ * <p>Threads: one.
  */
 public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
   private static final Duration INTERVAL = Duration.ofMillis(250);
-  private static final int FEEDS_PER_PAGE = 500;
+  private static final int AGED_PER_ROUND = 100;
   private static final int SAMPLE_COUNT = 50;
   private static final long SAMPLE_NANOS = Duration.ofMinutes(1).toNanos();
-  private static final long REMOVAL_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final Duration PASS_INTERVAL = Duration.ofHours(1);
+
+  /** One command removes only some thousand changes, so a longer feed needs more than the pass. */
+  private static final int LONG_FEED_CHANGES = 5_000;
+
+  private static final Duration LONG_FEED_INTERVAL = Duration.ofMinutes(1);
 
   private final Index index;
   private final InstantSource clock;
@@ -42,8 +56,13 @@ public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
 
   private volatile long keptBytes;
 
-  /** Read and written by the loop, like the next two fields. */
-  private long removedOldNanos = System.nanoTime();
+  private final BucketView<ChangeFeed> active;
+
+  /** The feeds that may have old changes. Used by the loop, like the next four fields. */
+  private final SequencedSet<Command.SaveReceived> aging = new LinkedHashSet<>();
+
+  private Deadline nextPass = Deadline.after(LONG_FEED_INTERVAL);
+  private Deadline nextLongFeeds = Deadline.after(LONG_FEED_INTERVAL);
 
   private long nextSampleNanos = System.nanoTime();
   private double averageChangeBytes;
@@ -54,6 +73,10 @@ public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
   public ChangeFeeds(Index index, InstantSource clock, MeterRegistry meters) {
     this.index = index;
     this.clock = clock;
+    active =
+        BucketView.ofFeeds(
+            index,
+            feed -> feed.keptCount() > 0 || feed.due().isPresent() || received(feed) < feed.last());
     loop = new BackgroundLoop("change feeds", Cost.PER_CHANGE, INTERVAL, this::run);
     Gauge.builder("ninebark.feeds.bytes", this, feeds -> feeds.keptBytes)
         .description(
@@ -89,32 +112,67 @@ public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
       keptBytes = 0;
       return INTERVAL;
     }
-    var feeds = all(index);
+    var feeds = active.list();
+    var sendable =
+        new ArrayList<>(
+            withoutHeld(feeds.stream().filter(feed -> received(feed) < feed.last()).toList()));
     // No bucket is always served first.
-    Collections.shuffle(feeds, ThreadLocalRandom.current());
-    var sendable = withoutHeld(feeds);
+    Collections.shuffle(sendable, ThreadLocalRandom.current());
     for (var sender : senders) {
       sender.runRound(sendable);
     }
-    boolean removesOld = System.nanoTime() - removedOldNanos > REMOVAL_NANOS;
-    if (removesOld) {
-      removedOldNanos = System.nanoTime();
-    }
-    for (var feed : feeds) {
-      long received =
-          feed.positions().values().stream().mapToLong(each -> each).min().orElse(feed.last());
-      boolean isDue = feed.due().filter(due -> !due.isAfter(clock.instant())).isPresent();
-      // Those of a watched or a deleted bucket are removed by age.
-      boolean mayBeOld = feed.watched().isPresent() || feed.removed() < feed.last();
-      if (isDue
-          || (removesOld && mayBeOld)
-          || (feed.watched().isEmpty() && feed.removed() < received)) {
-        var _ =
-            index.submit(new Command.SaveReceived(feed.partition(), feed.bucket().id(), Map.of()));
-      }
-    }
+    findAging(feeds);
+    advance(feeds);
     keptBytes = estimateBytes(feeds);
     return INTERVAL;
+  }
+
+  /** Returns the number of the last change that all consumers have received. */
+  private static long received(ChangeFeed feed) {
+    return feed.positions().isEmpty() ? feed.last() : Collections.min(feed.positions().values());
+  }
+
+  private void findAging(List<ChangeFeed> feeds) throws IOException {
+    if (nextLongFeeds.left().isZero()) {
+      nextLongFeeds = Deadline.after(LONG_FEED_INTERVAL);
+      feeds.stream()
+          .filter(feed -> feed.keptCount() > LONG_FEED_CHANGES)
+          .forEach(feed -> aging.add(advancing(feed)));
+    }
+    if (nextPass.left().isZero()) {
+      var oldest = clock.instant().minus(ChangeFeed.WATCHED_FOR);
+      BucketView.ofFeeds(
+              index,
+              feed -> feed.keptCount() > 0 || feed.watched().filter(oldest::isAfter).isPresent())
+          .list()
+          .forEach(feed -> aging.add(advancing(feed)));
+      nextPass = Deadline.after(PASS_INTERVAL);
+    }
+  }
+
+  /** Lets the index add the changes that are due, and remove those that are no longer needed. */
+  private void advance(List<ChangeFeed> feeds) throws IOException {
+    var commands = new LinkedHashSet<Command.SaveReceived>();
+    while (!aging.isEmpty() && commands.size() < AGED_PER_ROUND) {
+      commands.add(aging.removeFirst());
+    }
+    var now = clock.instant();
+    for (var feed : feeds) {
+      if (feed.due().filter(due -> !due.isAfter(now)).isPresent()
+          || (feed.watched().isEmpty() && feed.removed() < received(feed))) {
+        commands.add(advancing(feed));
+      }
+    }
+    for (var some :
+        commands.stream()
+            .collect(Collectors.groupingBy(Command.SaveReceived::partition))
+            .values()) {
+      var _ = index.submitAll(some);
+    }
+  }
+
+  private static Command.SaveReceived advancing(ChangeFeed feed) {
+    return new Command.SaveReceived(feed.partition(), feed.bucket().id(), Map.of());
   }
 
   /**
@@ -122,7 +180,7 @@ public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
    * and only listed changes are sent, so no change of a restore can pass.
    */
   private List<ChangeFeed> withoutHeld(List<ChangeFeed> feeds) throws IOException {
-    if (feeds.stream().allMatch(feed -> feed.positions().isEmpty())) {
+    if (feeds.isEmpty()) {
       return feeds;
     }
     var isHeld = new RestoreHold(index).isHeld();
@@ -156,18 +214,7 @@ public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
 
   /** Returns the feeds of all buckets in all partitions. */
   public static List<ChangeFeed> all(Index index) throws IOException {
-    var all = new ArrayList<ChangeFeed>();
-    for (var partition : index.partitions()) {
-      for (Optional<BucketId> after = Optional.empty(); ; ) {
-        var page = partition.query(new Query.ListFeeds(after, FEEDS_PER_PAGE));
-        all.addAll(page);
-        if (page.size() < FEEDS_PER_PAGE) {
-          break;
-        }
-        after = Optional.of(page.getLast().bucket().id());
-      }
-    }
-    return all;
+    return BucketView.ofFeeds(index, _ -> true).list();
   }
 
   @Override

@@ -15,10 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
-import ninebark.gateway.events.feed.ChangeFeeds;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.BucketView;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -36,6 +36,7 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
   private static final Duration PAUSE_PER_BUCKET = Duration.ofMillis(2);
 
   private final Index index;
+  private final BucketView<ChangeFeed> replicated;
   private final ReplicationTargets targets;
   private final Replication replication;
   private final IdentityReplication identities;
@@ -60,6 +61,9 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
       InstantSource clock,
       MeterRegistry meters) {
     this.index = index;
+    replicated =
+        BucketView.ofFeeds(
+            index, feed -> feed.positions().keySet().stream().anyMatch(ChangeFeed::isReplication));
     this.targets = targets;
     this.replication = replication;
     this.identities = identities;
@@ -156,10 +160,10 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
   private Map<String, List<BucketPair>> findPairs() throws IOException {
     var byPlace = new TreeMap<String, List<BucketPair>>();
     var seen = new HashSet<BucketId>();
-    for (var feed : ChangeFeeds.all(index)) {
+    for (var feed : replicated.list()) {
       var names = feed.positions().keySet();
       var id = feed.bucket().id();
-      if (names.stream().anyMatch(ChangeFeed::isReplication) && seen.add(id)) {
+      if (seen.add(id)) {
         // A deleted bucket has no targets.
         for (var target : targets.of(id)) {
           if (names.contains(target.arn())) {

@@ -4,7 +4,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,9 +16,8 @@ import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.metadata.Bucket;
-import ninebark.metadata.BucketId;
+import ninebark.metadata.BucketView;
 import ninebark.metadata.Index;
-import ninebark.metadata.Query;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
@@ -33,7 +31,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SiteUpkeep.class);
-  private static final int BUCKETS_PAGE = 1_000;
 
   /**
    * Time until new buckets and changed settings are replicated; longer with thousands of buckets.
@@ -50,6 +47,8 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
   private static final Duration PAUSE_PER_BUCKET = Duration.ofMillis(2);
 
   private final Index index;
+  private final BucketView<Bucket> replicated;
+  private final BucketView<Bucket> replicable;
   private final ReplicationTargets targets;
   private final Replication replication;
   private final IdentityReplication identities;
@@ -75,6 +74,10 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
       InstantSource clock,
       MeterRegistry meters) {
     this.index = index;
+    replicated = BucketView.ofSettings(index, Bucket::isReplicated);
+    replicable =
+        BucketView.ofSettings(
+            index, bucket -> !bucket.name().equals(SnapshotNames.BUCKET) && !bucket.isHeld());
     this.targets = targets;
     this.replication = replication;
     this.identities = identities;
@@ -122,32 +125,23 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
   private Duration run() throws IOException, InterruptedException {
     boolean hasSucceeded = true;
     var all = new HashMap<String, ReplicationTarget>();
-    var others = new ArrayList<Bucket>();
-    var from = new BucketId(0);
-    var page = List.<Bucket>of();
-    do {
+    if (!isBackgroundLeader.getAsBoolean()) {
+      return INTERVAL;
+    }
+    var sources = replicated.list();
+    for (var bucket : sources) {
       if (!isBackgroundLeader.getAsBoolean()) {
         return INTERVAL;
       }
-      page = index.query(new Query.ListAllBuckets(from, BUCKETS_PAGE));
-      for (var bucket : page) {
-        from = new BucketId(bucket.id().value() + 1);
-        if (bucket.isReplicated()) {
-          hasSucceeded &= copySettings(bucket, all);
-        }
-        if (!bucket.name().equals(SnapshotNames.BUCKET) && !bucket.isHeld()) {
-          others.add(bucket);
-        }
-      }
-    } while (page.size() == BUCKETS_PAGE);
+      hasSucceeded &= copySettings(bucket, all);
+    }
     identities.set(all.values());
-    if (!all.isEmpty()) {
-      for (var bucket : others) {
-        hasSucceeded &= startNew(bucket, all);
-      }
+    var others = all.isEmpty() ? List.<Bucket>of() : replicable.list();
+    for (var bucket : others) {
+      hasSucceeded &= startNew(bucket, all);
     }
     var least = hasSucceeded ? INTERVAL : LONG_INTERVAL;
-    var pause = PAUSE_PER_BUCKET.multipliedBy(others.size());
+    var pause = PAUSE_PER_BUCKET.multipliedBy(Math.max(sources.size(), others.size()));
     return pause.compareTo(least) > 0 ? pause : least;
   }
 

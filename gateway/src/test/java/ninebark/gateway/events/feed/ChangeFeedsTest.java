@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.DoubleSupplier;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketName;
+import ninebark.metadata.ChangedBuckets;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
@@ -64,9 +65,30 @@ class ChangeFeedsTest {
     }
   }
 
-  /** The index of the test, which counts the reads of changes. */
+  @Test
+  void of_10_000_watched_buckets_a_round_reads_only_the_one_that_has_changed() {
+    index.submit(new Command.RaiseFeatureLevel(ChangedBuckets.LEVEL));
+    for (int number = 1; number < 10_000; number++) {
+      keepChanges("idle-" + number, 0);
+    }
+    var counting = new CountingIndex();
+    var meters = new SimpleMeterRegistry();
+    try (var feeds = new ChangeFeeds(counting, InstantSource.system(), meters)) {
+      feeds.start(() -> true);
+      await(() -> feeds.workers().getFirst().status().roundCount() > 0);
+      counting.feedCount.set(0);
+
+      keepChanges("busy", 1);
+      await(() -> meters.get("ninebark.feeds.bytes").gauge().value() > 0);
+
+      assertThat(counting.feedCount).hasValueBetween(1, 2);
+    }
+  }
+
+  /** The index of the test, which counts the reads of changes and feeds. */
   private final class CountingIndex implements Index {
     final AtomicInteger sampleCount = new AtomicInteger();
+    final AtomicInteger feedCount = new AtomicInteger();
 
     @Override
     public <R extends Reply> R submit(Command<R> command) {
@@ -75,13 +97,16 @@ class ChangeFeedsTest {
 
     @Override
     public <R extends Reply> List<R> submitAll(List<? extends Command<R>> commands) {
-      throw new UnsupportedOperationException();
+      return index.submitAll(commands);
     }
 
     @Override
     public <R> R query(Query<R> query) {
       if (query instanceof Query.ListChanges) {
         sampleCount.incrementAndGet();
+      }
+      if (query instanceof Query.ListFeeds list) {
+        feedCount.addAndGet(index.query(list).size());
       }
       return index.query(query);
     }

@@ -65,6 +65,7 @@ public final class CommandBatcher implements AutoCloseable {
   private final UUID submitter;
   private final Function<byte[], CompletableFuture<EntryOutcome>> propose;
   private final IndexMetrics metrics;
+  private final BackgroundShare background;
   private final ScheduledExecutorService sender =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("index-batcher").factory());
@@ -98,6 +99,7 @@ public final class CommandBatcher implements AutoCloseable {
     this.submitter = submitter;
     this.propose = propose;
     this.metrics = metrics;
+    background = new BackgroundShare(config, this::enqueue);
     long checkInterval =
         Math.min(config.submitTimeout().dividedBy(4).toMillis(), MAX_CHECK_INTERVAL.toMillis());
     var _ =
@@ -212,6 +214,10 @@ public final class CommandBatcher implements AutoCloseable {
 
   /** Submits encoded commands and returns their replies in the same order. */
   public List<Reply> submit(List<byte[]> commands) throws IOException {
+    return ClientId.CURRENT.isBound() ? enqueue(commands) : background.submit(commands);
+  }
+
+  private List<Reply> enqueue(List<byte[]> commands) throws IOException {
     long bytes = 0;
     for (var command : commands) {
       if (command.length > config.maxCommandBytes()) {

@@ -416,23 +416,35 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     if (commands.size() == 1 && commands.getFirst() instanceof Command.EndPartition end) {
       return List.of(typed(retried(() -> merge(end))));
     }
-    if (commands.size() == 1
-        && commands.getFirst() instanceof Command.SaveReceived save
-        && save.partition() == 0
-        && !others.isEmpty()) {
-      // If a watch ends by that, the settings change.
-      var before = current(save.bucket());
-      var replies = first.submitHere(commands);
-      if (!current(save.bucket()).equals(before)) {
-        updateCopies(save.bucket());
-      }
-      return replies;
+    if (!others.isEmpty()
+        && !commands.isEmpty()
+        && commands.stream()
+            .allMatch(
+                command -> command instanceof Command.SaveReceived save && save.partition() == 0)) {
+      return saveReceivedInRoot(commands);
     }
     var replies = submitToOwners(commands);
     for (var command : commands) {
       var changed = changedBucket(command);
       if (changed.isPresent()) {
         updateCopies(changed.get());
+      }
+    }
+    return replies;
+  }
+
+  /** If a watch ends by such a command, the settings of its bucket change. */
+  private <R extends Reply> List<R> saveReceivedInRoot(List<? extends Command<R>> commands)
+      throws IOException {
+    var before = new LinkedHashMap<BucketId, Optional<Bucket>>();
+    for (Command<?> command : commands) {
+      var bucket = ((Command.SaveReceived) command).bucket();
+      before.put(bucket, current(bucket));
+    }
+    var replies = first.submitHere(commands);
+    for (var bucket : before.entrySet()) {
+      if (!current(bucket.getKey()).equals(bucket.getValue())) {
+        updateCopies(bucket.getKey());
       }
     }
     return replies;

@@ -282,6 +282,34 @@ class CommandBatcherTest {
   }
 
   @Test
+  void background_work_takes_a_tenth_of_the_queue_and_no_client_is_refused() throws Exception {
+    var gate = new CompletableFuture<Void>();
+    var entryCount = new AtomicLong();
+    int queueCommands = IndexLimits.DEFAULT.queueCommands();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor();
+        var batcher =
+            batcher(
+                entry -> {
+                  entryCount.incrementAndGet();
+                  return gate.thenApply(_ -> done(entry));
+                })) {
+      var _ = threads.submit(() -> submit(batcher, "first", COMMAND));
+      Waiting.await(() -> entryCount.get() > 0);
+      var expiry =
+          threads.submit(() -> batcher.submit(Collections.nCopies(queueCommands, COMMAND)));
+      Waiting.await(() -> batcher.queued() > 0);
+      int ofBackground = batcher.queued();
+      var upload = threads.submit(() -> submit(batcher, "other", COMMAND));
+      Waiting.await(() -> upload.isDone() || batcher.queued() > ofBackground);
+      gate.complete(null);
+
+      assertThat(ofBackground).isEqualTo(queueCommands / 10);
+      assertThat(upload.get()).hasSize(1);
+      assertThat(expiry.get()).hasSize(queueCommands);
+    }
+  }
+
+  @Test
   void another_client_gets_its_turn_between_the_steps_of_deferred_commands() throws Exception {
     var first = new CompletableFuture<Void>();
     var applied = new CopyOnWriteArrayList<Long>();

@@ -31,6 +31,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.raft.IndexLimits;
+import ninebark.storagenode.ClientId;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -148,7 +149,8 @@ public class RaftIndexTest {
                       i ->
                           () -> {
                             try {
-                              index.submit(put(bucket, "k" + i, "b"));
+                              ScopedValue.where(ClientId.CURRENT, new ClientId("account", "user"))
+                                  .call(() -> index.submit(put(bucket, "k" + i, "b")));
                               return true;
                             } catch (IndexBusyException e) {
                               assertThat(e).hasMessageContaining("expected at most 3 commands");
