@@ -21,6 +21,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
@@ -32,6 +33,7 @@ import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.placement.Relocation;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,7 +46,9 @@ import org.slf4j.LoggerFactory;
  * sixteen folders on which a server begins, would keep small machines from replacing that server.
  *
  * <p>A single server does this only for codes that hold up a drain, or that are weaker than those
- * of its uploads.
+ * of its uploads. If it began on one folder and has got drives, it first empties the groups of the
+ * {@linkplain DiskLocation#RETIRING retiring} disks in that folder, which then leave the map
+ * together with their groups.
  *
  * <p>Threads: one of its own re-encodes, and another measures and opens groups; any may read the
  * result.
@@ -115,6 +119,9 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
   private List<PlacementGroup> unusedGroups() {
     // The map is read first, so that groups of codes that are just being chosen are not in it.
     var map = current.get();
+    if (!map.retiringDisks().isEmpty()) {
+      return map.groups().stream().filter(group -> map.isRetiring(group.id())).toList();
+    }
     var used = usedGroups(map);
     var unused = map.activeGroups().stream().filter(group -> !used.contains(group.id())).toList();
     if (!map.domains().isSingleServer()) {
@@ -200,9 +207,6 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
 
   private Duration run() throws IOException {
     if (current.get().domains().isSingleServer()) {
-      if (current.get().codes().isEmpty()) {
-        return INTERVAL;
-      }
       keepUsedGroupsOpen(true);
     }
     if (unusedGroups().isEmpty() || !mayWork.getAsBoolean()) {
@@ -214,6 +218,28 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
       var _ = evacuation.walk(left);
     }
     var map = current.refresh();
+    if (map.retiringDisks().isEmpty()) {
+      removeEmptyCode(map);
+    } else {
+      removeRetiringDisks(map);
+    }
+    return INTERVAL;
+  }
+
+  /**
+   * Disks retire before the first writer of their server starts. So no upload to their groups can
+   * be running, and the groups need not be closed.
+   */
+  private void removeRetiringDisks(ClusterMap map) throws IOException {
+    if (withObjects().isEmpty()
+        && !mayBeNeeded(map, unusedGroups(), Instant.MAX)
+        && current.change(Relocation::removeRetiring) instanceof Relocation.Result.Planned) {
+      LOG.info("all objects are on the drives; the disks in the data folder have left the store");
+    }
+  }
+
+  private void removeEmptyCode(ClusterMap map) throws IOException {
+    var limit = abandonedBefore.get();
     var empty = emptyGroups();
     var byScheme = map.groups().stream().collect(Collectors.groupingBy(PlacementGroup::scheme));
     for (var groups : byScheme.values()) {
@@ -222,9 +248,9 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
       if (isKnown(groups.getFirst())
           && empty.containsAll(ids(groups))
           && !ids(groups).contains(new GroupId(map.nextGroupNumber() - 1))
-          && !mayBeNeeded(map, groups)) {
+          && !mayBeNeeded(map, groups, limit)) {
         if (current.removeGroups(
-            map, ids(groups), () -> !mayBeNeeded(map, groups) && mayWork.getAsBoolean())) {
+            map, ids(groups), () -> !mayBeNeeded(map, groups, limit) && mayWork.getAsBoolean())) {
           LOG.info("nothing is stored with {} any more", groups.getFirst().scheme());
           eraseOrphans(groups);
         } else if (map.domains().isSingleServer()) {
@@ -234,7 +260,6 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
         break;
       }
     }
-    return INTERVAL;
   }
 
   private boolean isKnown(PlacementGroup group) {
@@ -246,9 +271,11 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
    * deleted data that a snapshot of the index still needs, and slow uploads that are not committed
    * yet. Orphans do not count, because a single interrupted upload would otherwise delay a drain by
    * a day.
+   *
+   * @param limit the time after which an uncommitted stripe may belong to a running upload
    */
-  private boolean mayBeNeeded(ClusterMap map, List<PlacementGroup> groups) throws IOException {
-    var limit = abandonedBefore.get();
+  private boolean mayBeNeeded(ClusterMap map, List<PlacementGroup> groups, Instant limit)
+      throws IOException {
     for (var group : groups) {
       for (var id : group.allDisks()) {
         var disk = disks.disk(id);

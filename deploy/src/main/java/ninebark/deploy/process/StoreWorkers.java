@@ -22,7 +22,6 @@ import ninebark.lifecycle.garbage.GarbageCollector;
 import ninebark.lifecycle.garbage.NearlyFullDisks;
 import ninebark.lifecycle.garbage.SnapshotHold;
 import ninebark.lifecycle.pack.CompactionProgress;
-import ninebark.lifecycle.pack.DiskRetirement;
 import ninebark.lifecycle.pack.GroupEvacuation;
 import ninebark.lifecycle.pack.PackCompactor;
 import ninebark.lifecycle.pack.ReencodingWorker;
@@ -61,9 +60,6 @@ final class StoreWorkers {
   private final Optional<IndexSnapshots> snapshots;
   private final PackCompactor compactor;
   private final Optional<BackgroundLeader> lease;
-
-  /** Present if the server still has data in the folder on which it began. */
-  private final Optional<DiskRetirement> retirement;
 
   final StoreCore core;
   final BooleanSupplier isBackgroundLeader;
@@ -156,7 +152,6 @@ final class StoreWorkers {
                 clock,
                 config.lifecycle(),
                 meters));
-    retirement = retirement();
     accesses =
         resources.add(new AccessRecorder(core.index(), config.lifecycle().day(), clock, meters));
   }
@@ -174,9 +169,6 @@ final class StoreWorkers {
     reencodings.start(isBackgroundLeader);
     // Without garbage collection, a compaction only takes more space.
     compactor.start(core.hold().unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader));
-    retirement.ifPresent(
-        worker ->
-            worker.start(core.hold().unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader)));
     accesses.start();
   }
 
@@ -215,20 +207,6 @@ final class StoreWorkers {
             traffic,
             services,
             meters));
-  }
-
-  private Optional<DiskRetirement> retirement() {
-    return core.map().get().retiringDisks().isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            resources.add(
-                new DiskRetirement(
-                    core.index(),
-                    stripes,
-                    core.map(),
-                    core.disks()::disk,
-                    transitions,
-                    StorageClasses.STANDARD)));
   }
 
   /** Leaves the background work to the other gateways from now on. */

@@ -20,13 +20,13 @@ import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.units.Amounts;
 
 /**
- * The steps by which a server that began on one folder gets drives. Such a server keeps sixteen
- * disks inside its data folder. At the first start that names drives, these disks become
- * {@linkplain DiskLocation#RETIRING retiring}, and a worker moves their data to the drives. The
- * index stays in the data folder, and gets mirrors on the drives.
+ * The checks at the start of a server that began on one folder and gets drives. They change
+ * nothing.
  *
- * <p>Each step finds its work from what is on the disks and in the cluster map, so a start that was
- * interrupted can be repeated.
+ * <p>Such a server keeps sixteen disks inside its data folder. At the first start that names
+ * drives, these disks become {@linkplain DiskLocation#RETIRING retiring}, and {@code EarlierCodes}
+ * empties their groups as it does those of any unused code. The index stays in the data folder, and
+ * gets mirrors on the drives.
  */
 public final class FirstFolder {
   /** The bytes on the disks for each byte of an object, with the long-term code of one folder. */
