@@ -54,16 +54,21 @@ class FirstFolderTest {
 
   /** The sample has copies, an open upload, a tier, packs and all kinds of versions. */
   @Test
-  void a_folder_of_release_0_1_0_moves_onto_four_drives_across_a_restart() throws Exception {
+  void a_folder_of_release_0_3_0_moves_onto_four_drives_across_a_restart() throws Exception {
     try (var sample = new ReleaseSample(folder)) {
-      sample.unpack(ReleaseSample.archiveOf("0.1.0"));
+      sample.unpack(ReleaseSample.archiveOf("0.3.0"));
       var contents = SampleContents.read(sample.file("server.json"));
       var data = sample.file("server");
       var drives = drives(4);
       var settings = sample.settings() + "\ndisks: " + drives + "\n";
 
+      assertThat(data.resolve("scrubber/journal")).exists();
       // With the usual grace time, the folder cannot be empty before this server stops.
       try (var _ = TestStore.start(data, settings)) {
+        assertThat(data.resolve("scrubber")).doesNotExist();
+        assertThat(CommandOutput.printed(0, "durability", "--live", "--json", "--data=" + data))
+            .as("the statistics from the journal of that release")
+            .containsPattern("\"diskMillis\" ?: ?[1-9]");
         assertThat(CommandOutput.printed(3, "status", "--data=" + data))
             .contains("data folder still holds");
         assertThat(CommandOutput.printed(0, "disk", "list", "--data=" + data))
