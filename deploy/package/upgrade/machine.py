@@ -38,11 +38,9 @@ def version_of(package):
 
 def link_caches(source, target):
     for name in CACHES:
-        # Release 0.2.0 has no cache for commands.
-        if (source / name).exists():
-            (target / name).parent.mkdir(parents=True, exist_ok=True)
-            (target / name).unlink(missing_ok=True)
-            (target / name).hardlink_to(source / name)
+        (target / name).parent.mkdir(parents=True, exist_ok=True)
+        (target / name).unlink(missing_ok=True)
+        (target / name).hardlink_to(source / name)
 
 
 class Machine:
@@ -84,11 +82,6 @@ class Machine:
             log.write(transcript)
         require(not check or result.returncode == 0, f"{self.name}: found exit code {result.returncode}, expected 0\n{transcript}")
         return result.stdout
-
-    def group(self, name):
-        """Returns the word that release 0.3.0 has put before a command, or no word if an earlier release is installed."""
-        version = self.run("dpkg-query", "--show", "--showformat=${Version}\\n", "ninebark")
-        return [] if version.startswith(("0.1.", "0.2.")) else [name]
 
     def install(self, package):
         """Installs a package, and returns what it has asked of systemd.

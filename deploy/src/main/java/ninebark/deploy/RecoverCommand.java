@@ -35,6 +35,7 @@ import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.lifecycle.backup.RecoveryRequest;
+import ninebark.metadata.StoreTooOldException;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.replica.ReplicaMode;
@@ -538,9 +539,8 @@ final class RecoverCommand extends CommandGroup {
 
   private static boolean isMember(NinebarkConfig config) throws IOException {
     boolean isMember = ClusterIdentity.existsIn(config.data());
-    if (!isMember && config.cluster().internal().isPresent()) {
-      throw new IOException(
-          "the configuration describes a process of an earlier release; recover its cluster with that release, and convert it afterwards");
+    if (!isMember && config.cluster().internal().describeProcess()) {
+      throw new StoreTooOldException(config.data());
     }
     return isMember;
   }

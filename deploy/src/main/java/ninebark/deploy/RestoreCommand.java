@@ -78,7 +78,6 @@ final class RestoreCommand implements Callable<Integer> {
     }
     var server = gateway.localAdmin();
     var hold = new HoldDialog(server, this::report);
-    hold.requireSupport();
     int exitCode = backup.restore(server, environment, scope, overwrite, takesOver, this::report);
     hold.remind();
     return exitCode;

@@ -252,7 +252,7 @@ final class ServerCommand implements Callable<Integer> {
       joinOptions = joinOptions();
       var profile = Profile.of(environment);
       settings = AvailableMemory.fit(settings(minio, profile));
-      if (settings.cluster().internal().isEmpty()) {
+      if (!settings.cluster().internal().describeProcess()) {
         settings = inVolume(settings, minio, profile);
       }
       settings = withAdminAddress(settings, minio);

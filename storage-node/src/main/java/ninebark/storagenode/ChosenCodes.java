@@ -18,13 +18,8 @@ import ninebark.storagenode.record.Since;
 public record ChosenCodes(
     Map<String, Schemes> byClass,
     boolean keepsSpare,
-    @Since(ChosenCodes.RESHAPING_LEVEL) boolean isOfSingleServer,
-    @Since(ChosenCodes.RESHAPING_LEVEL) String demands) {
-  /**
-   * The feature level from which a single server records its codes, and from which codes follow the
-   * sizes of drives and can become narrower.
-   */
-  public static final int RESHAPING_LEVEL = 3;
+    @Since(3) boolean isOfSingleServer,
+    @Since(3) String demands) {
 
   /** The schemes for uploads and for data older than a day. */
   public record Schemes(Scheme upload, Scheme longTerm) {}

@@ -18,7 +18,6 @@ import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.trust.Credential;
 import ninebark.storagenode.trust.MemberKeys;
 import ninebark.storagenode.trust.PeerLimits;
-import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: one at a time, which the lock of the {@link MemberServer} ensures.
  *
  * @param gateway empty until the gateway of this process runs. Until then, only the founders of a
- *     cluster and converted processes are served, which the index needs for its majority
+ *     cluster and machines that rejoin are served, without which the index cannot begin
  */
 public record Admission(StoreKeys keys, Optional<Gateway> gateway) {
   private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
@@ -145,7 +144,7 @@ public record Admission(StoreKeys keys, Optional<Gateway> gateway) {
       case AdmissionDecision.Converted(var machine) -> {
         requireReachable(inviter, machine);
         file.learn(new Machines(List.of(machine)));
-        LOG.info("process {} is converted to a member", machine.name());
+        LOG.info("machine {} has rejoined", machine.name());
         yield welcome(file.get(), machine, applicant);
       }
       case AdmissionDecision.Granted granted ->
@@ -166,8 +165,7 @@ public record Admission(StoreKeys keys, Optional<Gateway> gateway) {
     var file = inviter.file;
     var added = granted.machine();
     boolean isSingleServer = file.get().stage() == Membership.Stage.INVITING;
-    // A member of release 0.2.0 would grant all roles to any machine on the list.
-    if (isSingleServer || !added.roles().equals(ProcessRole.ALL)) {
+    if (isSingleServer) {
       var obstacle = running.conditions.obstacle();
       if (obstacle.isPresent()) {
         return MemberReply.notYet(obstacle.get());

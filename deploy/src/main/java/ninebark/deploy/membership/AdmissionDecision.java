@@ -105,7 +105,8 @@ record AdmissionDecision(
       return new Refused("the token was made before the root key was replaced" + NEW_TOKEN);
     }
     if (applicant.converted().isPresent()) {
-      return new Refused("a conversion needs the cluster's secret instead of a token");
+      return new Refused(
+          "a machine that has a store needs the cluster's secret instead of a token");
     }
     return obstacle(key, applicant, invitation.roles())
         .or(() -> machines.withKey(key).map(known -> repeated(known, invitation)))

@@ -16,10 +16,10 @@ import ninebark.storagenode.trust.ProcessRole;
  * @param az empty for that of the machine that it replaces, or else an AZ of its own
  * @param protectsRootKey true if it would not write the root key to a file as plain text
  * @param roles those that it was started with; none leaves the choice to the invitation
- * @param publicKey for the certificate of a machine that only stores; release 0.2.0 sends none
+ * @param publicKey for the certificate of a machine that only stores
  * @param converted present if it belongs to this cluster already, but not under its present
  *     authority
- * @param drives one for each disk that it will create; release 0.2.0 sends none
+ * @param drives one for each disk that it will create
  */
 public record Applicant(
     String name,

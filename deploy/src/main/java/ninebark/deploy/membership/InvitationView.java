@@ -9,7 +9,7 @@ import ninebark.storagenode.trust.ProcessRole;
  * A token for a new machine, as {@code POST /nodes/invite} returns it.
  *
  * @param machine the name of the machine that honours the token, followed by its AZ and address
- * @param roles those of the new machine; none from release 0.2.0, which grants all
+ * @param roles those of the new machine
  */
 public record InvitationView(
     String token,
@@ -20,8 +20,7 @@ public record InvitationView(
     int port,
     Set<ProcessRole> roles) {
   String text() {
-    var granted = roles.isEmpty() ? ProcessRole.ALL : roles;
-    boolean stores = granted.contains(ProcessRole.STORAGE);
+    boolean stores = roles.contains(ProcessRole.STORAGE);
     return """
         On the new machine, run this command with %s:
 
@@ -34,12 +33,12 @@ public record InvitationView(
         .formatted(
             stores ? "the folders of its empty drives" : "an empty data folder",
             token,
-            stores ? "DRIVE..." : "--data DIR --roles " + ProcessRole.describe(granted),
-            granted.contains(ProcessRole.GATEWAY)
+            stores ? "DRIVE..." : "--data DIR --roles " + ProcessRole.describe(roles),
+            roles.contains(ProcessRole.GATEWAY)
                 ? "Add --listen or --config as on this machine, because otherwise it serves S3 only on localhost."
                 : "Add --az NAME if it may fail together with other machines, because otherwise it is an AZ of its own.",
             expiry.truncatedTo(ChronoUnit.SECONDS),
-            granted.equals(Set.of(ProcessRole.STORAGE))
+            roles.equals(Set.of(ProcessRole.STORAGE))
                 ? "encrypted shards, but no keys"
                 : "all keys",
             machine,

@@ -18,6 +18,7 @@ import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.metadata.StoreTooOldException;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.failure.Failures;
@@ -96,8 +97,12 @@ public final class Joining implements MemberPort.Handler {
           ? Optional.of(rejoin(folder, config, options, rootKey, saved.get()))
           : saved;
     }
-    var conversion = Conversion.of(folder, config, options);
-    if (conversion.isEmpty() && staysSingle(folder, options, saved.isPresent())) {
+    // Before release 0.3.0, the processes of a cluster could do without a membership.
+    if (config.cluster().internal().describeProcess()
+        || Files.exists(folder.root().resolve("node-disks"))) {
+      throw new StoreTooOldException(folder.root());
+    }
+    if (staysSingle(folder, options, saved.isPresent())) {
       return Optional.empty();
     }
     var pending = saved;
@@ -107,12 +112,8 @@ public final class Joining implements MemberPort.Handler {
       pending.get().write(folder.root());
     }
     var keys = pending.get().keys();
-    var self =
-        conversion.isPresent()
-            ? conversion.get().applicant(keys)
-            : options.applicant(keys, rootKey.isProtected()).withDrives(drives(folder, config));
-    var granted = new Joining(folder, config, options, rootKey, keys, self).join();
-    var joined = conversion.isPresent() ? conversion.get().complete(granted) : granted;
+    var self = options.applicant(keys, rootKey.isProtected()).withDrives(drives(folder, config));
+    var joined = new Joining(folder, config, options, rootKey, keys, self).join();
     joined.write(folder.root());
     return Optional.of(joined);
   }
@@ -362,10 +363,6 @@ public final class Joining implements MemberPort.Handler {
   private Membership found(List<MemberReply.Waiting> peers) throws IOException {
     var machines = new Machines(List.of());
     machines = machines.with(self.admitted(machines, keys.fingerprint(), Optional.empty()));
-    if (self.converted().isPresent()) {
-      LOG.info("this process is the first member of its converted cluster, and admits the others");
-      return Membership.of(Membership.Stage.MEMBER, keys).with(machines);
-    }
     for (var peer : peers) {
       if (peer.applicant().converted().isPresent()) {
         throw new NotAdmittedException(

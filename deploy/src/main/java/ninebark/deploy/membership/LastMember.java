@@ -65,8 +65,6 @@ public final class LastMember {
             index
                 .query(new Query.ReadClusterMap())
                 .orElseThrow(() -> new IOException(folder.index() + ": the index is empty"));
-        // Release 0.2.0 takes each map with codes for that of a cluster.
-        var _ = index.finishUpgrade();
         if (!map.domains().isSingleServer()) {
           // A recovery must know all lost data, so it gives up the missing disks of this machine
           // too.

@@ -24,7 +24,7 @@ import ninebark.storagenode.wire.StorageNodes;
  * <p>Threads: safe.
  */
 public final class LinkSurvey {
-  /** The request at a {@link MemberPort}. The refusal of release 0.2.0 reads as an empty report. */
+  /** The request at a {@link MemberPort}. */
   static final String REQUEST = "links";
 
   private static final Duration TIMEOUT = Duration.ofMillis(1500);

@@ -20,11 +20,12 @@ import ninebark.storagenode.wire.StorageNodes;
  * @param host by which the other machines reach it
  * @param port the first of its three ports: for its disks, its index replica, and joins
  * @param key the fingerprint of its key
- * @param roles all of them, if release 0.2.0 has written the entry
+ * @param roles all of them, if a stored entry names none
  * @param version counts the changes that the machine has made to this entry
  * @param raftAddress the {@code HOST:PORT} that the Raft logs have for its replica, if that is not
  *     its second port; see {@link ninebark.metadata.raft.transport.MovedReplicas}
- * @param isConverted true if it became a member by a {@link Conversion}
+ * @param isConverted true if it had its disks and keys before it was admitted: it has rejoined, or
+ *     release 0.3.0 has converted it
  */
 public record Machine(
     String name,

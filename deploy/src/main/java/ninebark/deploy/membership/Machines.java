@@ -60,7 +60,7 @@ public record Machines(List<Machine> all) {
           var changed = change.of(new Machines(List.of()).merge(new Machines(entries)));
           for (var one : changed.all) {
             if (!stored.contains(one)) {
-              // A removal has its own row, which no unconditional write of release 0.2.0 can undo.
+              // A removal has its own row, which no later write of the entry can undo.
               rows.put(
                   ROWS + one.key() + (one.isRemoved() ? "/removed" : ""), AdminJson.write(one));
             }

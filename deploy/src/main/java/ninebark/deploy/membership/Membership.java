@@ -80,7 +80,7 @@ public record Membership(
    * @param replaces the name of the member whose place the new machine takes
    * @param usedBy the fingerprint of the key that has used the token. That machine may use it
    *     again, because it may not have received the reply
-   * @param roles those of the new machine; all, if release 0.2.0 has made the token
+   * @param roles those of the new machine; all, if a stored token names none
    */
   public record Invitation(
       String secret,

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import ninebark.deploy.membership.ClusterIdentity;
 import ninebark.deploy.membership.ClusterIndex;
@@ -23,10 +24,12 @@ import ninebark.lifecycle.tier.Tiers;
 import ninebark.metadata.ClusterTasks;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
+import ninebark.metadata.StoreTooOldException;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.client.IndexVoters;
+import ninebark.metadata.raft.replica.OldIndexCheck;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.revert.DrivePositions;
 import ninebark.metadata.time.IndexPeers;
@@ -49,6 +52,7 @@ import org.slf4j.LoggerFactory;
  */
 final class MemberBackend implements StoreBackend {
   private static final Logger LOG = LoggerFactory.getLogger(MemberBackend.class);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
   /** The time for the running requests of other machines at a stop. They retry longer tasks. */
   private static final Duration PEER_DRAIN_TIMEOUT = Duration.ofSeconds(2);
@@ -113,7 +117,7 @@ final class MemberBackend implements StoreBackend {
             new Timekeeper(
                 inputs.clock(), index, Optional.of(peers), inputs.config().timekeeping()),
             folder.index());
-    awaitIndex();
+    awaitIndex(folder);
     time.start();
     if (replica.isEmpty()) {
       // A replica checks this itself.
@@ -198,16 +202,20 @@ final class MemberBackend implements StoreBackend {
    * Waits for the index without a limit, because after a power failure the machines return at
    * different times, and the others need this replica for their majority.
    */
-  private void awaitIndex() throws IOException {
+  private void awaitIndex(DataFolder folder) throws IOException {
     while (true) {
       try {
+        OldIndexCheck.check(index, folder.root());
         time.awaitTime(Deadline.after(ClusterIdentity.START_TIMEOUT));
         return;
+      } catch (StoreTooOldException refused) {
+        throw refused;
       } catch (IOException offline) {
         if (Thread.currentThread().isInterrupted()) {
           throw offline;
         }
         LOG.warn("waiting until most machines run: {}", Failures.describe(offline));
+        LockSupport.parkNanos(RETRY_INTERVAL.toNanos());
       }
     }
   }

@@ -17,6 +17,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.SplitLimits;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.IndexLimits;
+import ninebark.metadata.raft.replica.OldIndexCheck;
 import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.revert.DrivePositions;
@@ -67,6 +68,7 @@ final class ServerBackend implements StoreBackend {
                 panic,
                 DrivePositions.none()),
             folder.index());
+    OldIndexCheck.check(index, folder.index());
     time =
         resources.add(
             new Timekeeper(inputs.clock(), index, Optional.empty(), config.timekeeping()),

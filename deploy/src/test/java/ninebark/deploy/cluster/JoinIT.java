@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A data folder of release 0.1.0 gets drives, and becomes three machines in networks of their own.
+ * A data folder of release 0.3.0 gets drives, and becomes three machines in networks of their own.
  * Each is killed in turn, and the first is destroyed and replaced. A client writes and verifies
  * objects all the time. Needs root, for the networks.
  */
@@ -70,7 +70,7 @@ class JoinIT {
   @Test
   void one_folder_becomes_three_machines_that_survive_the_loss_of_each() throws Exception {
     try (var sample = new ReleaseSample(folder)) {
-      sample.unpack(ReleaseSample.archiveOf("0.1.0"));
+      sample.unpack(ReleaseSample.archiveOf("0.3.0"));
       dataFolders.put("a", sample.file("server"));
     }
     start("a", 0);
@@ -82,6 +82,7 @@ class JoinIT {
       start("a", 4);
       Waiting.await(TIMEOUT, () -> json("a", "/disks").get("disks").size() == 4);
       report("the data is on four drives");
+      var _ = run("a", "upgrade finish");
 
       start("b", 4, "--join", invite("a"), "--az", "room-b");
       Waiting.await(TIMEOUT, () -> status("b").contains("the machines are in two AZs"));
@@ -154,12 +155,17 @@ class JoinIT {
         .toList();
   }
 
-  private String invite(String name, String... arguments) throws Exception {
+  private String run(String name, String words, String... arguments) throws Exception {
     var command = new ArrayList<>(networks.commandPrefix(name));
     command.addAll(StoreProcess.untrainedCommandLine());
-    command.addAll(List.of("node", "invite", "--data=" + dataFolders.get(name)));
+    command.addAll(List.of(words.split(" ", -1)));
+    command.add("--data=" + dataFolders.get(name));
     command.addAll(List.of(arguments));
-    var token = TOKEN.matcher(Program.run(new ProcessBuilder(command), TIMEOUT));
+    return Program.run(new ProcessBuilder(command), TIMEOUT);
+  }
+
+  private String invite(String name, String... arguments) throws Exception {
+    var token = TOKEN.matcher(run(name, "node invite", arguments));
     assertThat(token.find()).isTrue();
     return token.group(1);
   }

@@ -13,10 +13,8 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import java.util.zip.GZIPInputStream;
 import ninebark.deploy.TopCommands;
 import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.NetworkLink;
@@ -35,16 +33,18 @@ import ninebark.storagenode.fixture.Waiting;
  * provider/                             the server's backup and remote tier, a file for each object
  * settings.yaml, saved.key              their configuration, and the server's root key
  * server.json, cluster.json             their {@code SampleContents}
- * held/                                 since 0.2.0: a server that is on hold after a restore
- * machines/a/, machines/b/              since 0.2.0: a server that has grown to two equal machines
+ * held/                                 a server that is on hold after a restore
+ * machines/a/, machines/b/              a server that has grown to two equal machines
  * </pre>
+ *
+ * <p>Beside its own sample, release 0.3.0 has left stores that it has upgraded: the server of
+ * 0.1.0, and the server and the cluster of 0.2.0. Their shards, rows and log entries have the
+ * earlier formats, and {@code earlier-provider/} has their archives as they were before the
+ * upgrade.
  */
 public final class ReleaseSample implements AutoCloseable {
   /** The source of arguments for a test of each release. */
   public static final String ALL = "ninebark.deploy.releases.ReleaseSample#releases";
-
-  /** The same for the parts that the sample of 0.1.0 does not have. */
-  static final String SINCE_0_2_0 = "ninebark.deploy.releases.ReleaseSample#releasesAfterTheFirst";
 
   public static final Path RELEASES = Path.of("src/test/resources/releases");
 
@@ -56,7 +56,6 @@ public final class ReleaseSample implements AutoCloseable {
 
   // The folders store these ports. Neither other tests nor the system choose them.
   private static final int PROVIDER_PORT = 19_410;
-  private static final int CONFIGURED_INDEX_PORT = 19_411;
   private static final int FIRST_CLUSTER_PORT = 19_420;
   private static final int FIRST_MACHINE_PORT = 19_414;
 
@@ -98,13 +97,8 @@ public final class ReleaseSample implements AutoCloseable {
     }
   }
 
-  static List<String> releasesAfterTheFirst() throws IOException {
-    return releases().stream().filter(release -> !release.equals("0.1.0")).toList();
-  }
-
   public static Path archiveOf(String release) {
-    var gzipped = RELEASES.resolve(release).resolve("stores.tar.gz");
-    return Files.exists(gzipped) ? gzipped : gzipped.resolveSibling("stores.tar.zst");
+    return RELEASES.resolve(release).resolve("stores.tar.zst");
   }
 
   public Path file(String name) {
@@ -135,34 +129,6 @@ public final class ReleaseSample implements AutoCloseable {
         TestStore.KEYS,
         machinesIn(folder, FIRST_CLUSTER_PORT),
         InstantSource.system());
-  }
-
-  /** Returns the processes of the cluster with the files that they had until release 0.2.0. */
-  TestMachines configuredCluster() throws IOException {
-    var machines = machinesIn(folder, FIRST_CLUSTER_PORT);
-    machines.setEnvironment("cluster", TestStore.KEYS);
-    for (var one : TestCluster.founders("cluster")) {
-      machines.configure(
-          one.folder(),
-          """
-          cluster:
-            id: %s
-            node: %s
-            az: %s
-            credentials: "%s"
-            index-replicas: [{name: gateway-1, address: "127.0.0.1:%d", az: az-1}]
-            nodes: [{name: node-1, address: "127.0.0.1:19412"}, {name: node-2, address: "127.0.0.1:19413"}]
-          %s
-          """
-              .formatted(
-                  new UUID(1, CONFIGURED_INDEX_PORT),
-                  one.name(),
-                  one.az(),
-                  file("cluster-cluster/credentials"),
-                  CONFIGURED_INDEX_PORT,
-                  settings()));
-    }
-    return machines;
   }
 
   private static TestMachines machinesIn(Path folder, int firstPort) {
@@ -212,20 +178,31 @@ public final class ReleaseSample implements AutoCloseable {
     }
   }
 
-  public void unpack(Path archive) throws Exception {
+  /** Returns the stores that release 0.3.0 has upgraded from an earlier release. */
+  static Path upgradedFrom(String release) {
+    return RELEASES.resolve("0.3.0/upgraded-from-" + release + ".tar.zst");
+  }
+
+  static void extract(Path archive, Path folder) throws Exception {
     var plain = folder.resolveSibling("stores.tar");
-    try (var file = Files.newInputStream(archive);
-        var bytes =
-            archive.toString().endsWith(".gz")
-                ? new GZIPInputStream(file)
-                : new ZstdInputStream(file)) {
+    try (var bytes = new ZstdInputStream(Files.newInputStream(archive))) {
       Files.copy(bytes, plain);
     }
     tar("-xf", plain.toString(), "--no-same-owner", "-C", folder.toString());
+  }
+
+  public void unpack(Path archive) throws Exception {
+    unpack(archive, BUCKET);
+  }
+
+  /** Unpacks a sample, and gives one of its folders to the provider. */
+  void unpack(Path archive, String objects) throws Exception {
+    extract(archive, folder);
     try (var s3 = provider.client();
-        var all = Files.walk(file(BUCKET))) {
+        var all = Files.walk(file(objects))) {
       for (var object : all.filter(Files::isRegularFile).toList()) {
-        s3.putObject(r -> r.bucket(BUCKET).key(file(BUCKET).relativize(object).toString()), object);
+        s3.putObject(
+            r -> r.bucket(BUCKET).key(file(objects).relativize(object).toString()), object);
       }
     }
   }

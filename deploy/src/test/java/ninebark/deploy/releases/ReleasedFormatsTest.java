@@ -1,26 +1,14 @@
 package ninebark.deploy.releases;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.SampleContents;
-import ninebark.deploy.fixture.StoreProcess;
-import ninebark.deploy.fixture.TestCluster;
-import ninebark.deploy.membership.ClusterIdentity;
-import ninebark.deploy.membership.JoinOptions;
-import ninebark.deploy.membership.Machine;
-import ninebark.deploy.membership.Membership;
 import ninebark.storagenode.file.Folders;
-import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
@@ -74,25 +63,44 @@ class ReleasedFormatsTest {
     CommandOutput.printed(0, "check", "audit", "" + sample.file("server/audit"));
   }
 
-  /** Formats that only later releases can read must wait for the end of the upgrade. */
-  @Test
-  void release_0_1_0_can_return_until_the_upgrade_is_finished() throws Exception {
-    var _ = unpack("0.1.0", "server");
-    try (var _ = sample.startServer()) {
+  @ParameterizedTest
+  @ValueSource(strings = {"0.1.0", "0.2.0"})
+  void a_server_that_release_0_3_0_has_upgraded_can_be_upgraded_again(String first)
+      throws Exception {
+    sample.unpack(ReleaseSample.upgradedFrom(first));
+    assertThat(new KindsOfRows().in(sample)).contains("object");
+    var contents = SampleContents.read(sample.file("server.json"));
+    try (var store = sample.startServer()) {
+      contents.assertAt(store.endpoint());
       var data = "--data=" + sample.file("server");
       assertThat(CommandOutput.printed(0, "upgrade", "status", data)).contains("upgrade finish");
       assertThat(CommandOutput.printed(0, "upgrade", "finish", data))
           .contains("No upgrade is in progress");
+      contents.assertWritableAt(store.endpoint());
     }
+  }
+
+  @Test
+  void a_cluster_that_release_0_3_0_has_converted_has_its_contents() throws Exception {
+    sample.unpack(ReleaseSample.upgradedFrom("0.2.0"));
+    assertClusterGoesOnWith(SampleContents.read(sample.file("cluster.json")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"0.1.0", "0.2.0"})
+  void the_archives_of_a_store_that_is_too_old_to_start_restore_it(String release)
+      throws Exception {
+    sample.unpack(ReleaseSample.upgradedFrom(release), "earlier-provider");
+    assertRestores(SampleContents.read(sample.file("server.json")));
   }
 
   @ParameterizedTest
   @MethodSource(ReleaseSample.ALL)
-  void a_cluster_with_a_split_index_does_so_too(String release) throws Exception {
-    var contents = unpack(release, "cluster");
-    if (!ClusterIdentity.existsIn(sample.file("cluster"))) {
-      convertWithInterruptions();
-    }
+  void a_cluster_with_a_split_index_has_its_contents(String release) throws Exception {
+    assertClusterGoesOnWith(unpack(release, "cluster"));
+  }
+
+  private void assertClusterGoesOnWith(SampleContents contents) throws Exception {
     try (var cluster = sample.startCluster()) {
       assertThat(cluster.index.partitions()).hasSizeGreaterThan(1);
       contents.assertAt(cluster.endpoint());
@@ -100,55 +108,13 @@ class ReleasedFormatsTest {
     }
   }
 
-  /** Converts a configured cluster, and stops each kind of process in the middle of that. */
-  private void convertWithInterruptions() throws Exception {
-    var first = "cluster-cluster/node-1";
-    var second = "cluster-cluster/node-2";
-    try (var machines = sample.configuredCluster()) {
-      var options = machines.optionsOf(TestCluster.founders("cluster"));
-      for (var name : options.keySet()) {
-        assertThatThrownBy(() -> machines.start(name, Map.of()))
-            .hasMessageContaining("Nothing was changed");
-        assertThat(Membership.read(sample.file(name))).isEmpty();
-      }
-      var alone = new HashMap<>(options.get("cluster"));
-      alone.put(JoinOptions.PEERS_VARIABLE, alone.get(JoinOptions.ADDRESS_VARIABLE));
-      // With all peers named, the gateway waits as the node does.
-      for (var name : List.of("cluster", first)) {
-        var waiting =
-            Thread.ofPlatform()
-                .start(
-                    () -> {
-                      var _ = catchThrowable(() -> machines.start(name, options.get(name)));
-                    });
-        Waiting.await(StoreProcess.TIMEOUT, () -> Membership.read(sample.file(name)).isPresent());
-        waiting.interrupt();
-        waiting.join();
-      }
-      var beforeReply = machines.membership(first);
-      machines.start("cluster", alone);
-      machines.start(first, options.get(first));
-
-      // All stop when one node has been admitted but has not saved that, and the other has not
-      // begun.
-      machines.stop(first);
-      machines.stop("cluster");
-      beforeReply.write(sample.file(first));
-      machines.startTogether(options);
-
-      assertThat(machines.membership("cluster").machines().members())
-          .extracting(Machine::name)
-          .containsExactly("gateway-1", "node-1", "node-2");
-      assertThat(machines.membership(second).keys().authorityKey()).isEmpty();
-      assertThat(CommandOutput.printed(0, "upgrade", "status", "--data=" + sample.file("cluster")))
-          .contains("No upgrade is in progress");
-    }
-  }
-
   @ParameterizedTest
   @MethodSource(ReleaseSample.ALL)
   void a_backup_and_a_remote_tier_restore_the_server(String release) throws Exception {
-    var contents = unpack(release, "server");
+    assertRestores(unpack(release, "server"));
+  }
+
+  private void assertRestores(SampleContents contents) throws Exception {
     // A backup does not keep the temporary copy of an archived object.
     contents.versions().get("restored #0").keySet().removeAll(Set.of("restore", "bytes"));
     try (var store = sample.restore()) {
@@ -190,7 +156,7 @@ class ReleasedFormatsTest {
 
   /** If an upgrade ended the hold, lifecycle rules could delete data before it was inspected. */
   @ParameterizedTest
-  @MethodSource(ReleaseSample.SINCE_0_2_0)
+  @MethodSource(ReleaseSample.ALL)
   void a_restored_server_stays_on_hold_until_it_is_resumed(String release) throws Exception {
     sample.unpack(ReleaseSample.archiveOf(release));
     try (var store = sample.startHeldServer()) {
@@ -206,7 +172,7 @@ class ReleasedFormatsTest {
   }
 
   @ParameterizedTest
-  @MethodSource(ReleaseSample.SINCE_0_2_0)
+  @MethodSource(ReleaseSample.ALL)
   void equal_machines_find_each_other_and_have_their_objects(String release) throws Exception {
     sample.unpack(ReleaseSample.archiveOf(release));
     try (var machines = sample.machines()) {

@@ -182,6 +182,10 @@ public final class IndexFolder implements AutoCloseable {
   }
 
   public Path rows() {
+    return rows(folder);
+  }
+
+  public static Path rows(Path folder) {
     return folder.resolve("rows");
   }
 

@@ -23,6 +23,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.IndexLimits;
+import ninebark.metadata.raft.replica.OldIndexCheck;
 import ninebark.metadata.raft.replica.RaftIndex;
 import ninebark.metadata.raft.replica.RecoveredReplica;
 import ninebark.metadata.raft.replica.ReplicaMode;
@@ -252,6 +253,7 @@ public record IndexRecovery(
       var start = saved.isPresent() ? saved.get() : restore(snapshots);
       var restored = start.restored;
       try (var index = openIndex()) {
+        OldIndexCheck.check(index, work);
         var snapshotMap =
             index
                 .query(new Query.ReadClusterMap())

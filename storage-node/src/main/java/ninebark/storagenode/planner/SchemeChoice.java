@@ -279,8 +279,8 @@ public final class SchemeChoice {
   }
 
   /**
-   * Only the preferred scheme counts on the help of many drives. Otherwise the upgrade from release
-   * 0.1.0, which knew no such help, would give some clusters codes with less parity.
+   * Only the preferred scheme counts on the help of many drives. Otherwise some clusters whose
+   * codes were chosen without such help would get less parity.
    */
   private double rebuildBytesPerSecond(Drive drive, Scheme scheme, Duration replacement) {
     double ofOneDrive = MissingTime.assumedBytesPerSecond(drive.deviceClass());

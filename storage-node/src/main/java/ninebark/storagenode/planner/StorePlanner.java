@@ -179,10 +179,6 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
         instanceof Relocation.Result.Refused(var reason)) {
       return new Relocation.Result.Refused(reason + "; " + remedy(marked));
     }
-    if (!stored.isKnown() && !after.schemes().equals(shape(map).schemes())) {
-      return new Relocation.Result.Refused(
-          "the index is still counting the stored data, which may not fit into other codes; try again later");
-    }
     var before = shape(map);
     // The codes that follow once the other failed disks are back need the same checks.
     var end =

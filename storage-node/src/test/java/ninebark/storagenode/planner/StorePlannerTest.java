@@ -99,15 +99,13 @@ class StorePlannerTest {
   void eight_drives_become_four_if_the_data_fits_and_the_owner_agrees() throws ConfigException {
     var store = new PlannedStore("8 8 8 8 8 8 8 8");
     var half = store.map.disks().stream().limit(4).map(DiskLocation::disk).toList();
-    var much = new GroupBytes(Map.of(new GroupId(0), 15 * PlannedStore.TB), true);
+    var much = new GroupBytes(Map.of(new GroupId(0), 15 * PlannedStore.TB));
 
     assertThat(store.planner.drain(store.map, half, much, true).toString())
         .contains("add drives, or delete 55");
     assertThat(store.planner.drain(store.map, half, GroupBytes.NONE, false).toString())
         .contains("any 3 drives", "any 2 drives", "--accept-less-protection");
 
-    assertThat(store.planner.drain(store.map, half, GroupBytes.UNKNOWN, true).toString())
-        .contains("still counting");
     store.drain(half);
     assertThat(store.code()).hasToString("RS(2,2)");
   }

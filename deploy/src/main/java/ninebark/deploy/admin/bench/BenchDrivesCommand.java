@@ -52,19 +52,10 @@ public final class BenchDrivesCommand extends BenchDrives {
   record DiskList(List<Disk> disks) {}
 
   record Disk(
-      Drive drive,
-      DiskState state,
-      Optional<String> fault,
-      Optional<DisksView.FaultKind> faultKind,
-      long heldBytes) {
-    /** Release 0.1.0, with which the benchmark can compare a build, sends only this text. */
-    private static final String CLOSING_IN_FIRST_RELEASE =
-        "its files are being closed, so that its drive can be replaced";
+      Drive drive, DiskState state, Optional<DisksView.FaultKind> faultKind, long heldBytes) {
 
     boolean isClosing() {
-      return faultKind
-          .map(DisksView.FaultKind.CLOSING::equals)
-          .orElseGet(() -> fault.equals(Optional.of(CLOSING_IN_FIRST_RELEASE)));
+      return faultKind.equals(Optional.of(DisksView.FaultKind.CLOSING));
     }
   }
 

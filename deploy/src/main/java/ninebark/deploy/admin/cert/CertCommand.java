@@ -74,7 +74,7 @@ public final class CertCommand extends CommandGroup {
       @Option(
               names = "--roles",
               hidden = true,
-              description = "For scripts that renew certificates as release 0.2.0 required.")
+              description = "Has no effect; older scripts that renew certificates pass it.")
           Optional<String> roles)
       throws IOException {
     if (days < 1) {

@@ -25,8 +25,7 @@ import ninebark.gateway.services.kms.KeyUseMonitor;
  *       time
  *   <li>{@code POST /keys/rotate}: gives the root key a new version
  *   <li>{@code POST /keys/end-sessions}: does the same, and ends the sessions under all earlier
- *       versions. It is no parameter of the rotation, because a server of release 0.1.0 would
- *       ignore that.
+ *       versions.
  * </ul>
  */
 public record KeysEndpoints(

@@ -47,11 +47,6 @@ public record HoldDialog(AdminClient server, Consumer<String> out) {
     return AdminJson.read(response, RecoveryEndpoints.Hold.class).isHeld();
   }
 
-  /** Fails if the server runs release 0.1.0, which would restore without placing a hold. */
-  public void requireSupport() throws IOException, InterruptedException {
-    var _ = isHeld();
-  }
-
   /** Names the next step after a restore. */
   public void remind() throws IOException, InterruptedException {
     if (isHeld()) {

@@ -10,16 +10,16 @@ import ninebark.metadata.SplitLimits;
  * @param diskCount the disks that a new machine without listed drives creates in its data folder
  * @param partitionLimits above which a gateway splits a partition of the index
  * @param credentials file with the keys of the root account; by default one in the data folder
- * @param internal present if the file still describes a process of an earlier release
+ * @param internal what the file has left from an earlier release
  */
 public record ClusterConfig(
     int diskCount,
     SplitLimits partitionLimits,
     Optional<Path> credentials,
-    Optional<ConfiguredProcess> internal) {
+    FormerClusterKeys internal) {
   /** With four disks each, three machines can hold twelve shards. */
   public static final ClusterConfig DEFAULT =
-      new ClusterConfig(4, SplitLimits.DEFAULT, Optional.empty(), Optional.empty());
+      new ClusterConfig(4, SplitLimits.DEFAULT, Optional.empty(), FormerClusterKeys.NONE);
 
   public ClusterConfig {
     if (diskCount < 1 || diskCount > 256) {
@@ -27,7 +27,7 @@ public record ClusterConfig(
     }
   }
 
-  ClusterConfig with(Optional<ConfiguredProcess> process) {
-    return new ClusterConfig(diskCount, partitionLimits, credentials, process);
+  ClusterConfig with(FormerClusterKeys former) {
+    return new ClusterConfig(diskCount, partitionLimits, credentials, former);
   }
 }

@@ -65,12 +65,12 @@ public final class ConfigFile {
       return defaults;
     }
     var reader = new ConfigReader();
-    var process = ConfiguredProcess.extract(tree);
+    var former = FormerClusterKeys.extract(tree);
     var config = reader.read(tree, defaults, "");
     if (!reader.problems().isEmpty()) {
       throw new ConfigException(source, reader.problems());
     }
-    return config.withCluster(config.cluster().with(process));
+    return config.withCluster(config.cluster().with(former));
   }
 
   /**

@@ -11,7 +11,6 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.storagenode.ClusterMap;
-import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.planner.DeviceClasses;
@@ -79,7 +78,8 @@ public record ClusterMapUpdate(Index index, NinebarkConfig config, DataFolder da
     var labelled = DeviceClasses.label(joining, config.planner());
     boolean retires = !config.disks().isEmpty() && FirstFolder.getsDrives(data, current, joining);
     if (retires) {
-      prepareRetirement(current, labelled);
+      // The first drives of a server must be able to provide its codes.
+      ClusterPlan.first(current.cluster(), labelled, config);
     }
     return switch (retires
         ? Relocation.retire(current, labelled)
@@ -88,24 +88,6 @@ public record ClusterMapUpdate(Index index, NinebarkConfig config, DataFolder da
       case Relocation.Result.Refused(var why) ->
           throw new IOException("the new disks cannot join: " + why);
     };
-  }
-
-  /**
-   * Checks that the first drives of a server can provide its codes, and finishes an upgrade,
-   * because release 0.1.0 would go on writing to retiring disks.
-   */
-  private void prepareRetirement(ClusterMap current, List<DiskLocation> drives)
-      throws IOException, ConfigException {
-    ClusterPlan.first(current.cluster(), drives, config);
-    if (!index.upgrade().isFinished()) {
-      LOG.warn("finishing the upgrade: the previous release cannot move a store onto drives");
-      var upgrade = index.finishUpgrade();
-      if (!upgrade.isFinished()) {
-        throw new IOException(
-            "the drives cannot join before the upgrade is finished: "
-                + upgrade.obstacle().orElse("run 'ninebark upgrade finish'"));
-      }
-    }
   }
 
   /** Refuses to start with an empty index beside used disks: then the index was lost. */

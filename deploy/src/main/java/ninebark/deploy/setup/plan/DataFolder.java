@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.raft.replica.OldIndexCheck;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PlatformFiles;
@@ -94,6 +95,7 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
         throw new IOException(
             "data folder " + root + ": found cluster " + cluster + ", expected " + expected.get());
       }
+      OldIndexCheck.checkFiles(root.resolve(INDEX));
       return new DataFolder(root, lock, cluster);
     } catch (IOException | RuntimeException refused) {
       lock.close();

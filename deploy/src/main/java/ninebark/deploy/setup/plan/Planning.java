@@ -3,7 +3,6 @@ package ninebark.deploy.setup.plan;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
@@ -32,7 +31,7 @@ public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kin
           total.shardBytes() * total.dataShardCount() - total.deletedBytes(),
           Long::sum);
     }
-    return new GroupBytes(bytes, true);
+    return new GroupBytes(bytes);
   }
 
   /**
@@ -52,11 +51,7 @@ public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kin
     if (earlierBytes > 0 && shape.usableBytes() >= earlierBytes) {
       return planned;
     }
-    var stored = stored();
-    var shortage =
-        stored.isKnown() || changed.draining().isEmpty()
-            ? shape.shortage(stored)
-            : Optional.of("the index is still counting the stored data");
+    var shortage = shape.shortage(stored());
     shortage.ifPresent(reason -> LOG.warn("the codes stay as they are: {}", reason));
     return shortage.isEmpty() ? planned : planner.keepCodes(before, changed);
   }

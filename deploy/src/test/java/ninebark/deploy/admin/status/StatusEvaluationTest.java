@@ -2,9 +2,6 @@ package ninebark.deploy.admin.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -958,17 +955,6 @@ class StatusEvaluationTest {
     assertThat(evaluated().headline()).contains("was not read for 15 d");
     isBackgroundLeader = false;
     assertThat(evaluated().findings()).isEmpty();
-  }
-
-  /** The sample is a response of a gateway of that release, whose workers have no backlog. */
-  @Test
-  void the_report_shows_the_response_of_release_0_1_0() throws IOException {
-    var json = Files.readString(Path.of("src/test/resources/admin/status-0.1.0.json"));
-    var status = AdminJson.read(json, StatusView.class);
-    assertThat(status.work().workers().values())
-        .isNotEmpty()
-        .allMatch(worker -> worker.backlog().equals(Backlog.NONE));
-    assertThat(StatusReport.of(status)).startsWith("OK: ").contains("node-1", "index-3");
   }
 
   @Test

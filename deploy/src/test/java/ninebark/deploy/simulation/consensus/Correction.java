@@ -47,7 +47,7 @@ enum Correction {
       "ReplicaResync.join(empty, standing);",
       "if (wasStarted(group)) ReplicaResync.begin(part); ReplicaResync.join(empty, standing);"),
   LOST_FOLDER("raft/revert/RevertGuard", "return hasOwnEntries() ||", "return true ||"),
-  REVERTED_FOLDER("raft/revert/RevertGuard", "index > missedIndex &&", "false &&"),
+  REVERTED_FOLDER("raft/revert/RevertGuard", "if (index > missedIndex", "if (false"),
   REVERTED_VOTE("raft/revert/RevertGuard", "hardState.abstain(replica, found.get().term());", "");
 
   record Edit(String type, String on, String off) {

@@ -146,7 +146,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
    */
   CompletableFuture<Void> create(ReplicaRows rows) throws IOException {
     observer.completed(Step.APPLIED);
-    if (ReplicaResync.precedesJoin(rows.folder(), rows.applied().index())) {
+    if (ReplicaResync.precedesJoin(rows.folder().path(), rows.applied().index())) {
       // This server may have had the new partition before it lost its files.
       return CompletableFuture.completedFuture(null);
     }

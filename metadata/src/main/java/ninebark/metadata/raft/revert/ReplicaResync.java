@@ -47,8 +47,8 @@ public final class ReplicaResync {
     return path.resolve("newcomer");
   }
 
-  private static Path joined(IndexFolder folder) {
-    return folder.path().resolve("joined");
+  private static Path joined(Path path) {
+    return path.resolve("joined");
   }
 
   private static Path marker(Path path) {
@@ -86,7 +86,8 @@ public final class ReplicaResync {
       HardState.restoreIfMissing(folder, standing.term());
     }
     ChecksummedText.write(
-        joined(folder), "ninebark-joined %d\nindex %d\n".formatted(VERSION, standing.logIndex()));
+        joined(folder.path()),
+        "ninebark-joined %d\nindex %d\n".formatted(VERSION, standing.logIndex()));
     if (!standing.isVoter()) {
       ChecksummedText.write(
           newcomer(folder.path()),
@@ -124,16 +125,16 @@ public final class ReplicaResync {
       return -1;
     } catch (DamagedIndexException _) {
       // A group of two could not repair this file, and "joined" has the same index.
-      return readJoined(folder);
+      return readJoined(folder.path());
     }
   }
 
-  private static long readJoined(IndexFolder folder) throws IOException {
+  private static long readJoined(Path folder) throws IOException {
     return Long.parseLong(ChecksummedText.read(joined(folder), VERSION, JOINED).group(1));
   }
 
   /** Returns true if an earlier replica with this id may have applied this entry. */
-  public static boolean precedesJoin(IndexFolder folder, long logIndex) throws IOException {
+  public static boolean precedesJoin(Path folder, long logIndex) throws IOException {
 
     try {
       return Files.exists(joined(folder)) && logIndex <= readJoined(folder);

@@ -380,7 +380,9 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
 
   private synchronized void markReverted(long index, String witness) throws IOException {
     // A replica that resyncs or joins is expected to lack entries, and has its own rules for votes.
-    if (index > missedIndex && hardState.mayVote() && !ReplicaResync.precedesJoin(folder, index)) {
+    if (index > missedIndex
+        && hardState.mayVote()
+        && !ReplicaResync.precedesJoin(folder.path(), index)) {
       drives.noteRevert(kept.home());
       missedIndex = index;
       LOG.warn(
