@@ -360,7 +360,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     }
     var tally = new CheckTally();
     switch (progress.position()) {
-      case Position.InIndex _ -> checkLedger(LedgerWalk.after(Optional.empty(), index, pageCount));
+      case Position.AtStart() -> checkLedger(LedgerWalk.after(Optional.empty(), index, pageCount));
       case Position.InLedger(var after) ->
           checkLedger(
               walk.isPresent()
@@ -411,7 +411,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
       suspects.addAll(found);
       suspectsDue = clock.instant().plus(config.startDelay());
     }
-    return next.or(() -> Optional.of(beginningOf(map.get().disks().stream().findFirst(), true)));
+    return next.or(() -> Optional.of(beginningOf(map.get().disks().stream().findFirst())));
   }
 
   private Position checkDisk(Position.OnDisk position, CheckTally tally)
@@ -420,7 +420,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     if (disk.isPresent()) {
       var skipped = new HashSet<GroupId>();
       for (var group : map.get().groups()) {
-        if (position.skipsOwnGroups() && group.uses(position.disk())) {
+        if (group.uses(position.disk())) {
           skipped.add(group.id());
         }
       }
@@ -435,20 +435,18 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
           last = StripeKey.endOf(group).lastShard();
           group = new GroupId(group.value() + 1);
         }
-        return new Position.OnDisk(position.disk(), Optional.of(last), position.skipsOwnGroups());
+        return new Position.OnDisk(position.disk(), Optional.of(last));
       }
     }
     return beginningOf(
         map.get().disks().stream()
             .dropWhile(place -> !place.disk().equals(position.disk()))
             .skip(1)
-            .findFirst(),
-        position.skipsOwnGroups());
+            .findFirst());
   }
 
-  private static Position beginningOf(Optional<DiskLocation> disk, boolean skipsOwnGroups) {
-    return disk.<Position>map(
-            place -> new Position.OnDisk(place.disk(), Optional.empty(), skipsOwnGroups))
+  private static Position beginningOf(Optional<DiskLocation> disk) {
+    return disk.<Position>map(place -> new Position.OnDisk(place.disk(), Optional.empty()))
         .orElse(new Position.AtEnd());
   }
 

@@ -2,7 +2,6 @@ package ninebark.scrubber.state;
 
 import java.time.Instant;
 import java.util.Optional;
-import ninebark.metadata.ReferencePosition;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.ShardKey;
 
@@ -18,29 +17,22 @@ public record CheckProgress(
 
   /** A position in a pass: first the index, then each disk. */
   public sealed interface Position {
-    /**
-     * The index, whose stripes are searched on the disks.
-     *
-     * @param from the first reference that is not checked yet
-     */
-    record InIndex(ReferencePosition from) implements Position {}
+    record AtStart() implements Position {}
 
     /**
-     * The ledger of the index, which lists the same stripes in the order of the disks.
+     * The ledger of the index, whose stripes are searched on the disks.
      *
      * @param after the last stripe that was checked
      */
     record InLedger(StripeKey after) implements Position {}
 
     /**
-     * A disk, whose shards are searched in the index.
+     * A disk, whose shards are searched in the index, except those of its own groups, which were
+     * compared with the ledger.
      *
      * @param after the last shard that was checked
-     * @param skipsOwnGroups true if the pass has read the ledger, and with it the shards of the
-     *     groups that this disk belongs to
      */
-    record OnDisk(DiskId disk, Optional<ShardKey> after, boolean skipsOwnGroups)
-        implements Position {}
+    record OnDisk(DiskId disk, Optional<ShardKey> after) implements Position {}
 
     record AtEnd() implements Position {}
   }
@@ -50,12 +42,7 @@ public record CheckProgress(
   }
 
   private static CheckProgress begin(int pass, Instant now) {
-    return new CheckProgress(
-        pass,
-        now,
-        Optional.empty(),
-        new Position.InIndex(ReferencePosition.START),
-        new CheckTally());
+    return new CheckProgress(pass, now, Optional.empty(), new Position.AtStart(), new CheckTally());
   }
 
   public CheckProgress next(Instant now) {

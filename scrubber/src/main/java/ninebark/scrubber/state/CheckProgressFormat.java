@@ -7,7 +7,6 @@ import java.util.Base64;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.zip.CRC32C;
-import ninebark.metadata.ReferencePosition;
 import ninebark.scrubber.state.CheckProgress.Position;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.GroupId;
@@ -27,10 +26,9 @@ import ninebark.storagenode.StripeId;
  *
  *  position   0 at the end
  *             1 at the beginning: zero (8)
- *             5 a disk, from its beginning: disk (16)
- *             6 a disk, after a shard: disk (16), stripe (20), shard (2)
  *             7 the ledger, after a stripe: stripe (20)
- *             8, 9 as 5 and 6, but without the disk's own groups
+ *             8 a disk, from its beginning: disk (16)
+ *             9 a disk, after a shard: disk (16), stripe (20), shard (2)
  *
  *  stripe     group (4), creation time (8), serial (8)
  * </pre>
@@ -90,10 +88,10 @@ public final class CheckProgressFormat {
   private static void put(ByteBuffer out, Position position) {
     switch (position) {
       case Position.AtEnd() -> out.put((byte) 0);
-      case Position.InIndex _ -> out.put((byte) 1).putLong(0);
+      case Position.AtStart() -> out.put((byte) 1).putLong(0);
       case Position.InLedger(var after) -> put(out.put((byte) 7), after);
-      case Position.OnDisk(var disk, var after, var skipsOwnGroups) -> {
-        out.put((byte) ((skipsOwnGroups ? 8 : 5) + (after.isEmpty() ? 0 : 1)));
+      case Position.OnDisk(var disk, var after) -> {
+        out.put((byte) (after.isEmpty() ? 8 : 9));
         out.putLong(disk.value().getMostSignificantBits());
         out.putLong(disk.value().getLeastSignificantBits());
         if (after.isPresent()) {
@@ -108,16 +106,11 @@ public final class CheckProgressFormat {
     int kind = in.get();
     return switch (kind) {
       case 0 -> Optional.of(new Position.AtEnd());
-      case 1 ->
-          in.getLong() == 0
-              ? Optional.of(new Position.InIndex(ReferencePosition.START))
-              : Optional.empty();
+      case 1 -> in.getLong() == 0 ? Optional.of(new Position.AtStart()) : Optional.empty();
       case 7 -> Optional.of(new Position.InLedger(stripe(in)));
-      case 5, 8 -> Optional.of(new Position.OnDisk(disk(in), Optional.empty(), kind == 8));
-      case 6, 9 ->
-          Optional.of(
-              new Position.OnDisk(
-                  disk(in), Optional.of(stripe(in).shard(in.getShort())), kind == 9));
+      case 8 -> Optional.of(new Position.OnDisk(disk(in), Optional.empty()));
+      case 9 ->
+          Optional.of(new Position.OnDisk(disk(in), Optional.of(stripe(in).shard(in.getShort()))));
       default -> Optional.empty();
     };
   }

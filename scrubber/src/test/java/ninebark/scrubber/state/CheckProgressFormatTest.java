@@ -29,8 +29,8 @@ class CheckProgressFormatTest {
     return List.of(
         first,
         first.advance(new Position.InLedger(stripe), tally),
-        first.advance(new Position.OnDisk(disk, Optional.empty(), true), tally),
-        first.advance(new Position.OnDisk(disk, Optional.of(stripe.shard(7)), true), tally),
+        first.advance(new Position.OnDisk(disk, Optional.empty()), tally),
+        first.advance(new Position.OnDisk(disk, Optional.of(stripe.shard(7))), tally),
         first.end(Instant.ofEpochMilli(200)));
   }
 

@@ -130,8 +130,8 @@ record ScrubView(
         progress.began(),
         progress.ended(),
         switch (progress.position()) {
-          case CheckProgress.Position.InIndex _, CheckProgress.Position.InLedger _ -> "index";
-          case CheckProgress.Position.OnDisk(var disk, var _, var _) -> disk.toString();
+          case CheckProgress.Position.AtStart _, CheckProgress.Position.InLedger _ -> "index";
+          case CheckProgress.Position.OnDisk(var disk, var _) -> disk.toString();
           case CheckProgress.Position.AtEnd() -> "end";
         },
         counts);
