@@ -46,14 +46,18 @@ import software.amazon.awssdk.services.s3.model.S3Object;
  * <p>No test machine holds 5 TB, so the parts are committed directly to the index. The parts that
  * are read repeat the extents of a real upload. All others name stripes of their own, which the
  * index counts and erases like any others, but whose shards do not exist. The gate has fewer
- * readers, fewer parts and short stripes. With {@code -Dninebark.part.extents=1280}, the soak has
+ * readers, fewer parts and short stripes. With {@code -Dninebark.part.repeats=320}, the soak has
  * parts of 5 GiB and an object of 53 TB.
  */
 class HugeObjectIT {
   private static final String BUCKET = "huge";
   private static final String KEY = "object";
   private static final int PARTS = Integer.getInteger("ninebark.parts", Soak.choose(25, 10_000));
-  private static final int PART_EXTENTS = Integer.getInteger("ninebark.part.extents", 120);
+
+  /** A part repeats the model so often, which gives 503 MB in the soak. */
+  private static final int PART_REPEATS =
+      Integer.getInteger("ninebark.part.repeats", Soak.choose(120, 30));
+
   private static final int READERS = Soak.choose(40, 400);
 
   /** The backup begins with these parts, so they can be read. */
@@ -80,7 +84,7 @@ class HugeObjectIT {
 
   @TempDir Path folder;
 
-  /** A pack in the soak, and one stripe in the gate. */
+  /** Packs in the soak, and one stripe in the gate. */
   private final byte[] model = Bodies.of(1, Soak.choose(48 << 10, 16 << 20));
 
   private final Map<String, Duration> slowestWrites = new LinkedHashMap<>();
@@ -114,7 +118,9 @@ class HugeObjectIT {
       write(other);
 
       besideWrites(other, "complete", () -> complete(s3));
-      besideWrites(other, "read", () -> readAtOnce(store));
+      // The server has just started, so a few readers first let it compile its code for downloads.
+      besideWrites(other, "first reads", () -> readAtOnce(store, READERS / 20));
+      besideWrites(other, "read", () -> readAtOnce(store, READERS));
       besideWrites(other, "explain", () -> explain(store));
       besideWrites(other, "back up", () -> backUpInPart(data, provider));
       besideWrites(
@@ -153,7 +159,7 @@ class HugeObjectIT {
 
   private Content part(int number, List<Extent> real) {
     var extents = new ArrayList<Extent>();
-    while (extents.size() < PART_EXTENTS) {
+    for (int repeat = 0; repeat < PART_REPEATS; repeat++) {
       if (number <= FIRST_READABLE_PARTS || number % READ_PART_STEP == 0) {
         extents.addAll(real);
       } else {
@@ -212,7 +218,7 @@ class HugeObjectIT {
         .isEqualTo(PARTS * partBytes);
   }
 
-  private void readAtOnce(StoreProcess store) throws Exception {
+  private void readAtOnce(StoreProcess store, int readerCount) throws Exception {
     try (var links = store.presigner();
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var link =
@@ -222,9 +228,9 @@ class HugeObjectIT {
                       wish.signatureDuration(TIMEOUT)
                           .getObjectRequest(r -> r.bucket(BUCKET).key(KEY)))
               .url();
-      var begun = new CountDownLatch(READERS);
+      var begun = new CountDownLatch(readerCount);
       var readers = new ArrayList<Callable<Boolean>>();
-      for (int reader = 0; reader < READERS; reader++) {
+      for (int reader = 0; reader < readerCount; reader++) {
         long endOfPart = (1 + reader % (PARTS / READ_PART_STEP)) * partBytes * READ_PART_STEP;
         readers.add(() -> hasModelBefore(link, endOfPart, begun));
       }
