@@ -2,19 +2,16 @@ package ninebark.lifecycle.archive;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import ninebark.metadata.AnnotationInfo;
-import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.VersionState;
-import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Stripes;
 
@@ -26,8 +23,6 @@ public record ArchiveSource(
     StoreIdentities identities,
     Optional<String> tier,
     Optional<TierOptions> tierOptions) {
-
-  private static final int BUCKETS_PAGE = 1_000;
 
   /** Creates the source of an archive with all versions. */
   public ArchiveSource(UUID store, Index index, Stripes stripes, StoreIdentities identities) {
@@ -51,21 +46,6 @@ public record ArchiveSource(
   /** Returns the id that the manifests of a store's tier have in place of the store's id. */
   public static UUID idOfTier(UUID store, String tier) {
     return UUID.nameUUIDFromBytes((store + "/" + tier).getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** Returns the buckets of clients, in the order of their ids. */
-  List<Bucket> buckets() throws IOException {
-    var all = new ArrayList<Bucket>();
-    List<Bucket> page;
-    do {
-      page =
-          index.query(
-              new Query.ListAllBuckets(
-                  new BucketId(all.isEmpty() ? 0 : all.getLast().id().value() + 1), BUCKETS_PAGE));
-      all.addAll(page);
-    } while (page.size() == BUCKETS_PAGE);
-    all.removeIf(bucket -> bucket.name().equals(SnapshotNames.BUCKET));
-    return all;
   }
 
   /** Delete markers are always included, so that a restore shows no deleted object. */

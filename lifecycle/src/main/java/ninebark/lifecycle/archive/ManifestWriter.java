@@ -12,6 +12,7 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketView;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Query;
+import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.provider.Provider;
 
@@ -34,6 +35,7 @@ import ninebark.storagenode.provider.Provider;
  */
 public final class ManifestWriter {
   private final ArchiveSource source;
+  private final BucketView<Bucket> allBuckets;
   private final BucketView<ChangeFeed> feeds;
   private final ManifestChain chain;
   private final WriterLimits limits;
@@ -69,6 +71,9 @@ public final class ManifestWriter {
       Optional<Manifest> head,
       WriterLimits limits) {
     this.source = source;
+    allBuckets =
+        BucketView.ofSettings(
+            source.index(), bucket -> !bucket.name().equals(SnapshotNames.BUCKET));
     feeds = BucketView.ofFeeds(source.index(), _ -> true);
     this.limits = limits;
     chain = new ManifestChain(source, provider, cipher, head);
@@ -131,7 +136,8 @@ public final class ManifestWriter {
       var known = settings.filter(_ -> !beginsFullRun && !requested.needsRepair());
       boolean isBehind = addChanges(buckets);
       // After the objects, so that their KMS keys are included.
-      var current = new SettingsArchiver(source, records).archive(buckets, lastBucket, known);
+      var current =
+          new SettingsArchiver(source, allBuckets, records).archive(buckets, lastBucket, known);
       var place =
           known.equals(Optional.of(current))
               ? head.orElseThrow().settings()
@@ -173,7 +179,7 @@ public final class ManifestWriter {
      */
     private List<Bucket> includedBuckets() throws IOException {
       var included = new ArrayList<Bucket>();
-      for (var bucket : source.buckets()) {
+      for (var bucket : allBuckets.list()) {
         if (bucket.isHeld() && lastProgressOf(bucket).isEmpty()) {
           progress.put(bucket.id().value(), BucketProgress.LEFT_OUT);
         } else {

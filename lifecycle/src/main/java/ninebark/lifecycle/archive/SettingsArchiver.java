@@ -7,12 +7,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketView;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.Query;
 
 /** Writes the settings of buckets and the identities to the packs of one round. Threads: one. */
-record SettingsArchiver(ArchiveSource source, PackWriter records) {
+record SettingsArchiver(ArchiveSource source, BucketView<Bucket> allBuckets, PackWriter records) {
   /**
    * Returns the present settings, and writes the documents and identities that have changed.
    *
@@ -23,7 +24,7 @@ record SettingsArchiver(ArchiveSource source, PackWriter records) {
     var unchanged = new HashMap<Bucket, StoreSettings.OfBucket>();
     known.ifPresent(last -> last.buckets().forEach(each -> unchanged.put(each.bucket(), each)));
     // Versioning or Object Lock may have been turned on for an object of this manifest.
-    var newest = source.buckets().stream().collect(Collectors.toMap(Bucket::id, bucket -> bucket));
+    var newest = allBuckets.list().stream().collect(Collectors.toMap(Bucket::id, bucket -> bucket));
     var described = new ArrayList<StoreSettings.OfBucket>();
     for (var listed : buckets) {
       var bucket = newest.getOrDefault(listed.id(), listed);

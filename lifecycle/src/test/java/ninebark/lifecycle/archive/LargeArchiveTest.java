@@ -26,7 +26,9 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
+import ninebark.metadata.DocumentName;
 import ninebark.metadata.ETag;
+import ninebark.metadata.Index;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
@@ -467,5 +469,64 @@ class LargeArchiveTest {
       assertThat(stack.pop()).contains(VersionId.NULL);
       assertThat(stack.pop()).isEmpty();
     }
+  }
+
+  /** Counts the commands, the queries, and the rows that the queries list. */
+  private final class CountingIndex implements Index {
+    long count;
+
+    @Override
+    public <R extends Reply> R submit(Command<R> command) {
+      count++;
+      return index.submit(command);
+    }
+
+    @Override
+    public <R extends Reply> List<R> submitAll(List<? extends Command<R>> commands) {
+      count += commands.size();
+      return index.submitAll(commands);
+    }
+
+    @Override
+    public <R> R query(Query<R> query) {
+      var result = index.query(query);
+      count += 1 + (result instanceof List<?> rows ? rows.size() : 0);
+      return result;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_round_asks_the_index_nothing_about_idle_buckets(boolean isTier) throws IOException {
+    var counting = new CountingIndex();
+    var source = new ArchiveSource(new UUID(0, 1), counting, stripes, new MemoryIdentities(OWNER));
+    writer =
+        new ManifestWriter(
+            isTier ? source.ofTier("STANDARD") : source, provider, cipher, Optional.empty());
+    var costs = new ArrayList<Long>();
+    for (int bucketCount : List.of(50, 500)) {
+      for (int number = 0; number < bucketCount; number++) {
+        index.submit(new Command.CreateBucket(new BucketName("idle-" + number), OWNER, "here"));
+      }
+      var _ = round();
+      var _ = round();
+      counting.count = 0;
+      var extents = put("film", 1);
+      var cors = DocumentName.of("cors");
+      index.submit(new Command.PutDocument(bucket, cors, "for " + bucketCount));
+
+      var manifest = round();
+      costs.add(counting.count);
+      var archive = new Archive(provider, cipher, Optional.of("STANDARD").filter(_ -> isTier));
+      var blobs =
+          new Catalog(archive, manifest.runs(), _ -> {}).next().orElseThrow().item().blobs();
+      assertThat(archive.read(blobs.getFirst().range()))
+          .isEqualTo(stripes.storedBytes(extents.getFirst()));
+      assertThat(
+              archive.document(
+                  archive.settings(manifest).buckets().getFirst().documents().get(cors)))
+          .isEqualTo("for " + bucketCount);
+    }
+    assertThat(costs.getLast()).isEqualTo(costs.getFirst());
   }
 }
