@@ -44,6 +44,7 @@ import ninebark.storagenode.StripeId;
  *            "T" bucket(8)                                  it has versions of INTELLIGENT_TIERING
  *            "P" group(16)                                  a partition that was absorbed
  *            "C" created-millis(8) serial(8)                the corrected creation time of a stripe
+ *            "G" key-of-VERSION_IDS                         the end of the gap that moves to a late version
  *            "E" class                                      progress of its re-encoding
  *            "M" bucket(8) escaped-key                      a rename to another partition
  *            "J" subject                                    number of changes in a journal of buckets
@@ -656,6 +657,11 @@ public final class RowKeys {
 
   public static byte[] transfer(BucketId bucket, ObjectKey key) {
     return transfers(object(bucket, key));
+  }
+
+  public static byte[] versionGap(byte[] object, VersionId arriving) {
+    var version = versionId(object, arriving);
+    return ByteBuffer.allocate(1 + version.length).put((byte) 'G').put(version).array();
   }
 
   public static byte[] quotaShares() {

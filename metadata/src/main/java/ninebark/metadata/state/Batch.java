@@ -335,7 +335,12 @@ final class Batch {
   }
 
   long nextContent() {
-    state = state.withLastContent(state.lastContent() + 1);
+    return skipContents(1);
+  }
+
+  /** Takes so many numbers of contents and versions, and returns the last. */
+  long skipContents(int count) {
+    state = state.withLastContent(state.lastContent() + count);
     return state.lastContent();
   }
 

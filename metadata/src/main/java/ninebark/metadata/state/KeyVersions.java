@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.ImportedVersion;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
@@ -27,6 +28,9 @@ import ninebark.metadata.rows.WorkBudget;
 final class KeyVersions {
   /** The number of consecutive delete markers from which {@link #countNewerObjects} jumps. */
   static final int LONG_MARKER_RUN = 16;
+
+  /** So many versions are read or renumbered at once for a version that arrives late. */
+  private static final int FEW_VERSIONS = 200;
 
   private final Rows rows;
   private final byte[] key;
@@ -63,21 +67,51 @@ final class KeyVersions {
     }
   }
 
-  /**
-   * Returns the numbers of the versions that are newer than one with this time and id, the newest
-   * first. Versions of the same time are ordered by their ids.
-   */
-  List<Long> newerThan(long modifiedMillis, VersionId id) {
-    return newestWhile(
+  /** Returns the number of the version directly above an imported one; empty if there is none. */
+  Optional<Long> successorOf(ImportedVersion imported) {
+    if (imported.place().isPresent()) {
+      var below = imported.place().get().above().flatMap(this::find);
+      return below.map(this::nextNewer).orElseGet(() -> oldestFrom(0)).map(StoredVersion::number);
+    }
+    if (!imported.isReplica()) {
+      return Optional.empty();
+    }
+    // Versions of the same time are ordered by their ids.
+    long millis = imported.lastModified().toEpochMilli();
+    Predicate<StoredVersion> isNewer =
         version ->
-            version.modifiedMillis() > modifiedMillis
-                || (version.modifiedMillis() == modifiedMillis
-                    && version.id().text().compareTo(id.text()) > 0));
+            version.modifiedMillis() > millis
+                || (version.modifiedMillis() == millis
+                    && version.id().text().compareTo(imported.id().text()) > 0);
+    var newer = newestWhile(isNewer);
+    return newer.isEmpty()
+        ? Optional.empty()
+        : Optional.of(isCutOff(newer) ? bisect(newer.getLast(), isNewer) : newer.getLast());
+  }
+
+  /** Returns the lowest number of a newer version, given the number of any newer version. */
+  private long bisect(long known, Predicate<StoredVersion> isNewer) {
+    long high = known;
+    for (long low = 0; low < high; ) {
+      long middle = (low + high) >>> 1;
+      var newer = newestInVersions(middle + 1).filter(isNewer);
+      if (newer.isPresent()) {
+        high = newer.get().number();
+      } else {
+        low = middle + 1;
+      }
+    }
+    return high;
+  }
+
+  /** Returns true if {@link #newestWhile} has stopped because there are too many versions. */
+  boolean isCutOff(List<Long> numbers) {
+    return numbers.size() == FEW_VERSIONS && rows.budget().isEnforced();
   }
 
   /**
    * Returns the numbers of the newest versions, the newest first, up to the first version that
-   * fails a condition.
+   * fails a condition. The list may be {@linkplain #isCutOff cut off}.
    */
   List<Long> newestWhile(Predicate<StoredVersion> isNewer) {
     var newer = new ArrayList<Long>();
@@ -89,7 +123,7 @@ final class KeyVersions {
       newer.add(current.get().number());
     }
     try (var walk = rows.scan(Family.VERSIONS, key, RowKeys.after(key))) {
-      for (; walk.isValid(); walk.next()) {
+      for (; walk.isValid() && !isCutOff(newer); walk.next()) {
         var version = decode(walk, false);
         if (!isNewer.test(version)) {
           break;
@@ -110,7 +144,11 @@ final class KeyVersions {
     if (version instanceof StoredVersion.ObjectVersion(var row, boolean current) && current) {
       return Optional.empty();
     }
-    var newer = rows.last(Family.VERSIONS, RowKeys.version(key, version.number() + 1), key);
+    return oldestFrom(version.number() + 1);
+  }
+
+  private Optional<StoredVersion> oldestFrom(long number) {
+    var newer = rows.last(Family.VERSIONS, RowKeys.version(key, number), key);
     return newer.isPresent() ? newer.map(KeyVersions::decode) : current().map(stored -> stored);
   }
 

@@ -274,7 +274,7 @@ final class KeyspaceState {
                     });
   }
 
-  private Reply.PutObject putObject(Bucket bucket, Command.PutObject put) {
+  private Reply putObject(Bucket bucket, Command.PutObject put) {
     var object = put.object();
     if (isTooLate(object.content())) {
       return new Reply.PutObject.BelowGcWatermark();
@@ -295,6 +295,9 @@ final class KeyspaceState {
     }
     if (object.imported().isPresent() && !stack.accepts(object.imported().get())) {
       return new Reply.OutOfOrder();
+    }
+    if (object.imported().isPresent() && !stack.prepare(object.imported().get())) {
+      return new Reply.Deferred();
     }
     long number = batch.nextContent();
     ObjectRow.Place place =
@@ -364,11 +367,13 @@ final class KeyspaceState {
         new ObjectRow.Attributes(headers, tags, grants, lock));
   }
 
-  private Reply.ImportDeleteMarker importDeleteMarker(
-      Bucket bucket, Command.ImportDeleteMarker marker) {
+  private Reply importDeleteMarker(Bucket bucket, Command.ImportDeleteMarker marker) {
     var stack = new VersionStack(batch, bucket, marker.key());
     if (bucket.versioning() == Versioning.OFF || !stack.accepts(marker.version())) {
       return new Reply.OutOfOrder();
+    }
+    if (!stack.prepare(marker.version())) {
+      return new Reply.Deferred();
     }
     stack.pushMarker(bucket.owner(), marker.version());
     return new Reply.ImportDeleteMarker.Added();
@@ -843,6 +848,9 @@ final class KeyspaceState {
     }
     if (complete.imported().isPresent() && !stack.accepts(complete.imported().get())) {
       return new Reply.OutOfOrder();
+    }
+    if (complete.imported().isPresent() && !stack.prepare(complete.imported().get())) {
+      return new Reply.Deferred();
     }
     var uploaded = new UploadParts(batch, bucket.id(), upload.content());
     return switch (uploaded.select(complete.parts())) {

@@ -25,6 +25,9 @@ import ninebark.metadata.state.GarbageQueue.PartsHead;
  * key.
  */
 final class VersionStack {
+  /** The numbers that {@link #prepare} frees at once, because late versions seldom come alone. */
+  private static final int GAP_NUMBERS = 1_000;
+
   private final Batch batch;
   private final Draft rows;
   private final Bucket bucket;
@@ -152,27 +155,69 @@ final class VersionStack {
       announce(putOnly(row.asVersion(VersionId.NULL, 0)));
       return;
     }
-    var newer = newerThan(imported);
-    if (newer.isEmpty()) {
+    var successor = versions.successorOf(imported);
+    if (successor.isEmpty()) {
       makeRoom(imported.id(), current);
       announce(putCurrent(row.asVersion(imported.id(), batch.nextContent())));
       return;
     }
     removeNullBefore(imported.id());
-    var version = row.asVersion(imported.id(), numberBehind(newer));
+    var version = row.asVersion(imported.id(), numberBehind(successor.get()));
     putInVersions(version);
     batch.countNoncurrent(bucket.id(), 1, version.length());
     announce(version);
   }
 
-  private List<Long> newerThan(ImportedVersion imported) {
-    if (imported.place().isPresent()) {
-      var below = imported.place().get().above();
-      return versions.newestWhile(version -> !below.equals(Optional.of(version.id())));
+  /**
+   * Frees a number for an imported version that belongs below many others. All of these need higher
+   * numbers, so a gap is opened at the newest version and moves down in steps. The versions are in
+   * their order after every step, and other commands may change them in between.
+   *
+   * @return false if the command must be deferred, because the budget is spent
+   */
+  boolean prepare(ImportedVersion imported) {
+    if (bucket.versioning() == Versioning.OFF) {
+      return true;
     }
-    return imported.isReplica()
-        ? versions.newerThan(imported.lastModified().toEpochMilli(), imported.id())
-        : List.of();
+    var successor = versions.successorOf(imported);
+    if (successor.isEmpty()) {
+      return true;
+    }
+    long next = successor.get();
+    var at = RowKeys.versionGap(key, imported.id());
+    var saved = rows.number(Family.SYSTEM, at);
+    if (freeNumberBelow(next).isEmpty() && versions.isCutOff(numbersFrom(next))) {
+      long above = saved.filter(number -> isGapAbove(next, number)).orElseGet(this::openGap);
+      for (long moved = above; moved > next; ) {
+        var version = versions.newestInVersions(moved).orElseThrow();
+        moved = version.number();
+        renumber(version, --above);
+        if (moved > next && rows.budget().isSpent()) {
+          rows.put(Family.SYSTEM, at, NumbersRow.encode(at, above));
+          return false;
+        }
+      }
+    }
+    saved.ifPresent(_ -> rows.delete(Family.SYSTEM, at));
+    return true;
+  }
+
+  /** Returns true if a gap still ends at {@code end}, between a version and the newest one. */
+  private boolean isGapAbove(long version, long end) {
+    return version < end
+        && end <= versions.newest().orElseThrow().number()
+        && freeNumberBelow(end).isPresent();
+  }
+
+  /** Moves the newest version up, and returns its new number. */
+  private long openGap() {
+    long number = batch.skipContents(GAP_NUMBERS + 1);
+    renumber(versions.newest().orElseThrow(), number);
+    return number;
+  }
+
+  private List<Long> numbersFrom(long lowest) {
+    return versions.newestWhile(version -> version.number() >= lowest);
   }
 
   /** Removes the null version in VERSIONS, if a replicated version replaces it. */
@@ -182,18 +227,22 @@ final class VersionStack {
     }
   }
 
-  /**
-   * Returns a free number for a version that comes just behind these.
-   *
-   * @param newer the numbers of all newer versions, the newest first
-   */
-  private long numberBehind(List<Long> newer) {
-    long next = newer.getLast();
+  private Optional<Long> freeNumberBelow(long next) {
     long previous = versions.newestInVersions(next).map(StoredVersion::number).orElse(0L);
-    if (next - previous > 1) {
-      // Replicated versions mostly arrive in the order of their times, so the room for later ones
-      // is above.
-      return previous + 1;
+    // Replicated versions mostly arrive in the order of their times, so the room for later ones
+    // is above.
+    return Optional.of(previous + 1).filter(free -> free < next);
+  }
+
+  /** Returns a free number just below a version, for which {@link #prepare} was called. */
+  private long numberBehind(long next) {
+    return freeNumberBelow(next).orElseGet(() -> renumberFrom(next));
+  }
+
+  private long renumberFrom(long lowest) {
+    var newer = numbersFrom(lowest);
+    if (versions.isCutOff(newer)) {
+      throw new IllegalStateException("expected a free number below version " + lowest);
     }
     long free = batch.nextContent();
     newer.reversed().forEach(number -> renumber(versions.withNumber(number), batch.nextContent()));
@@ -249,13 +298,13 @@ final class VersionStack {
   /** Adds a delete marker of another store, and keeps its id and time. */
   void pushMarker(AccountId owner, ImportedVersion imported) {
     var marker = new MarkerRow(imported.id(), imported.lastModified().toEpochMilli(), owner);
-    var newer = newerThan(imported);
-    if (newer.isEmpty()) {
+    var successor = versions.successorOf(imported);
+    if (successor.isEmpty()) {
       makeRoom(imported.id(), versions.current());
       putMarker(marker, batch.nextContent());
     } else {
       removeNullBefore(imported.id());
-      putInVersions(marker, numberBehind(newer));
+      putInVersions(marker, numberBehind(successor.get()));
       batch.countNoncurrent(bucket.id(), 1, 0);
     }
     ChangeRows.removed(batch, bucket, name, imported.id(), true);

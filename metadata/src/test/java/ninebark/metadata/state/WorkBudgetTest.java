@@ -3,6 +3,7 @@ package ninebark.metadata.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -16,6 +17,7 @@ import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
+import ninebark.metadata.ImportedVersion;
 import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.LifecycleCandidatePage;
 import ninebark.metadata.NewObject;
@@ -24,6 +26,7 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.UploadId;
+import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.CountedRows;
@@ -38,6 +41,8 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The work of one log entry, for the shapes of data that made it large in release 0.3.0. */
 class WorkBudgetTest {
@@ -247,6 +252,63 @@ class WorkBudgetTest {
 
     assertThat(rowCounts).singleElement().matches(count -> count < 10_000);
     assertThat(query(new Query.HeadObject(BUCKET, KEY)).hit()).isPresent();
+  }
+
+  private static Command.ImportDeleteMarker replica(long millis) {
+    var id = new VersionId.Imported("replicated-version-" + millis);
+    return new Command.ImportDeleteMarker(
+        BUCKET, KEY, new ImportedVersion(id, Instant.ofEpochMilli(millis), true));
+  }
+
+  private List<VersionId> versionIds() {
+    return versions().stream().map(LifecycleCandidate::version).toList();
+  }
+
+  @Test
+  void a_late_replica_takes_its_place_below_any_number_of_versions_in_steps() {
+    finishUpgrade();
+    submitAll(List.of(replica(10), replica(20), replica(30)));
+    addMarkers(2 * WorkBudget.STEP_ROWS);
+    submitAll(puts(1, 1));
+    var expected = new ArrayList<>(versionIds());
+
+    assertThat(submit(replica(21))).isEqualTo(new Reply.ImportDeleteMarker.Added());
+    assertThat(rowCounts).allMatch(count -> count < 3 * WorkBudget.STEP_ROWS);
+    submit(replica(22));
+    assertThat(rowCounts).as("the next replica finds room").hasSize(1);
+
+    expected.addAll(
+        expected.size() - 2, List.of(replica(22).version().id(), replica(21).version().id()));
+    assertThat(versionIds()).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 10, 2_500})
+  void versions_keep_their_order_if_the_key_changes_between_the_steps_of_a_restore(int deleted) {
+    finishUpgrade();
+    submitAll(List.of(replica(10), replica(20)));
+    submitAll(puts(4_000, 1));
+    var listed = versions();
+    var place = new ImportedVersion.Place(Optional.empty());
+    var oldest = new ImportedVersion(VersionId.NULL, Instant.EPOCH, true, Optional.of(place));
+    var restore = new Command.ImportDeleteMarker(BUCKET, KEY, oldest);
+    long systemRowCount = rows.size(Family.SYSTEM);
+
+    assertThat(applyEntry(List.of(restore))).containsExactly(new Reply.Deferred());
+    assertThat(applyEntry(List.of(replica(15)))).containsExactly(new Reply.Deferred());
+    submitAll(listed.stream().limit(deleted).map(WorkBudgetTest::delete).toList());
+    submitAll(List.of(restore, replica(15)));
+    addMarkers(1);
+
+    var expected =
+        new ArrayList<>(listed.stream().skip(deleted).map(LifecycleCandidate::version).toList());
+    expected.add(expected.size() - 1, replica(15).version().id());
+    expected.add(VersionId.NULL);
+    assertThat(versionIds().stream().skip(1).toList()).isEqualTo(expected);
+    assertThat(submitAll(versions().stream().map(WorkBudgetTest::delete).toList()))
+        .hasOnlyElementsOfType(Reply.DeleteObject.Deleted.class);
+    assertThat(rows.size(Family.VERSION_IDS)).isZero();
+    assertThat((long) rows.size(Family.SYSTEM)).isEqualTo(systemRowCount);
   }
 
   @Test
