@@ -214,10 +214,16 @@ public final class IndexStateMachine {
     };
   }
 
-  private static Reply apply(Command<?> command, Batch batch) {
-    return batch.bounds().hasEnded() && !(command instanceof Command.EndPartition)
-        ? new Reply.Moved(batch.bounds().referral())
-        : apply(command, new RootState(batch), new KeyspaceState(batch));
+  private Reply apply(Command<?> command, Batch batch) {
+    var reply =
+        batch.bounds().hasEnded() && !(command instanceof Command.EndPartition)
+            ? new Reply.Moved(batch.bounds().referral())
+            : apply(command, new RootState(batch), new KeyspaceState(batch));
+    // These replies may name thousands of documents of a bucket, whose row is read only once.
+    if (command instanceof Command.Settings<?>) {
+      batch.rows().budget().countRow(RepliesRow.encode(repliesKey, List.of(reply)).length);
+    }
+    return reply;
   }
 
   private static Reply apply(Command<?> command, RootState root, KeyspaceState keyspace) {

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.metadata.AccountId;
@@ -16,6 +17,7 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
+import ninebark.metadata.DocumentName;
 import ninebark.metadata.ETag;
 import ninebark.metadata.ImportedVersion;
 import ninebark.metadata.LifecycleCandidate;
@@ -35,6 +37,7 @@ import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.rows.Family;
+import ninebark.metadata.rows.RepliesRow;
 import ninebark.metadata.rows.WorkBudget;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
@@ -309,6 +312,24 @@ class WorkBudgetTest {
         .hasOnlyElementsOfType(Reply.DeleteObject.Deleted.class);
     assertThat(rows.size(Family.VERSION_IDS)).isZero();
     assertThat((long) rows.size(Family.SYSTEM)).isEqualTo(systemRowCount);
+  }
+
+  @Test
+  void the_replies_of_an_entry_count_although_its_commands_change_nothing() {
+    finishUpgrade();
+    // Each reply names all documents of the bucket.
+    var documents =
+        IntStream.range(0, 1_000)
+            .mapToObj(number -> new DocumentName("metrics", "%064d".formatted(number)))
+            .collect(Collectors.toMap(name -> name, _ -> ""));
+    submit(new Command.CreateBucket(new BucketName("large"), OWNER, "us-east-1", false, documents));
+    var delete = new Command.DeleteDocument(new BucketId(2), DocumentName.of("cors"));
+
+    var replies = applyEntry(Collections.nCopies(200, delete));
+
+    assertThat(replies.getFirst()).isInstanceOf(Reply.ChangeBucket.Changed.class);
+    assertThat(RepliesRow.encode(new byte[0], replies).length)
+        .isLessThan(2 * WorkBudget.STEP_BYTES);
   }
 
   @Test
