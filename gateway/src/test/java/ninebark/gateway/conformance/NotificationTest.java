@@ -462,6 +462,13 @@ class NotificationTest {
         .isEqualTo("400 InvalidArgument");
   }
 
+  @Test
+  void a_configuration_that_would_overfill_a_page_of_feeds_is_refused() {
+    assertThat(configure(queue("a".repeat(60_000), ARN, "a"))).isEqualTo("200");
+    assertThat(configure(queue("a".repeat(1_000_000), ARN, "a")))
+        .isEqualTo("400 MaxMessageLengthExceeded");
+  }
+
   private static String signature(String text) throws GeneralSecurityException {
     var mac = Mac.getInstance("HmacSHA256");
     mac.init(new SecretKeySpec("secret".getBytes(StandardCharsets.UTF_8), "HmacSHA256"));

@@ -34,6 +34,12 @@ public record NotificationDocument(List<Rule> rules) {
 
   public static final String ROOT = "NotificationConfiguration";
 
+  /**
+   * The longest new document. The change feed of a bucket carries it, and workers read the feeds of
+   * hundreds of buckets in one query.
+   */
+  public static final int MAX_BYTES = 64 << 10;
+
   private static final int MAX_RULES = 100;
 
   private static final XmlShape FILTER =
@@ -160,6 +166,10 @@ public record NotificationDocument(List<Rule> rules) {
       }
     }
     return Optional.empty();
+  }
+
+  public static boolean isTooLong(String text) {
+    return text.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES;
   }
 
   static NotificationDocument parse(XmlElement root) {

@@ -49,6 +49,10 @@ record BucketNotification(Backend backend) {
       throw S3Error.INVALID_ARGUMENT.because(
           "Same ID used for multiple configurations. IDs must be unique.");
     }
+    if (NotificationDocument.isTooLong(document.text())) {
+      throw S3Error.MAX_MESSAGE_LENGTH_EXCEEDED.with(
+          "MaxMessageLengthBytes", NotificationDocument.MAX_BYTES);
+    }
     for (var arn : destinations) {
       if (backend.destinations().find(arn).isEmpty()) {
         throw refused(

@@ -250,6 +250,9 @@ public record ReplicatedSettings(
           "the bucket has MFA delete at the other site: disable it there with a code");
     }
     if (text.isPresent() && kind.equals(NotificationDocument.KIND.name().kind())) {
+      if (NotificationDocument.isTooLong(text.get())) {
+        return Optional.of("it has more than " + NotificationDocument.MAX_BYTES + " bytes");
+      }
       for (var rule : NotificationDocument.KIND.parser().apply(text.get()).rules()) {
         if (destinations.find(rule.destination()).isEmpty()) {
           return Optional.of("the other site does not have the destination " + rule.destination());
