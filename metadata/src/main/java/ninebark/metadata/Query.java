@@ -741,7 +741,8 @@ public sealed interface Query<R> {
   record ReadReplicaFeatureLevel() implements OfReplica<Long> {}
 
   /**
-   * Returns the bytes that the queried replica's device can store before its reserve is reached.
+   * Returns the bytes that the queried replica's device can store before its minimum free space is
+   * reached.
    */
   record ReadReplicaFreeSpace() implements OfReplica<Long> {}
 

@@ -53,6 +53,7 @@ public final class BackendProcess implements ServerProcess {
       place.memberServer().admitWith(new Admission(keys.get(), Optional.empty()));
       backend = Optional.of(new MemberBackend(inputs, place, memory, panic));
       disks = backend.get().ownDisks;
+      backend.get().replica().orElseThrow().reserve().keep();
       resources.add(
           IndexScrub.start(
               backend.get().replica().orElseThrow(), config.scrub(), inputs.clock(), meters));

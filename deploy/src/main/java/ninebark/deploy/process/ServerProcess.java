@@ -54,11 +54,16 @@ public sealed interface ServerProcess extends AutoCloseable permits Store, Backe
               new SecureRandom(),
               meters,
               resources);
-      try (var _ = IndexFolder.reserve(place.folder().index()).lendAll()) {
+      // A process that has started keeps the reserve itself, so only a failure ends this loan.
+      var loan = IndexFolder.reserve(place.folder().index()).lendAll();
+      try {
         return place instanceof StorePlace.InCluster inCluster
                 && !inCluster.member().self().has(ProcessRole.GATEWAY)
             ? new BackendProcess(inputs, inCluster, panic)
             : new Store(inputs, place, panic);
+      } catch (IOException | ConfigException | RuntimeException failure) {
+        loan.close();
+        throw failure;
       }
     } catch (IOException | ConfigException | RuntimeException failure) {
       resources.close();

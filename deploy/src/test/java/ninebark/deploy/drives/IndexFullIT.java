@@ -57,7 +57,7 @@ class IndexFullIT {
           () -> {
             fill(s3);
             assertThat(store.json("/status").path("headline").asString())
-                .contains("has reached its reserve");
+                .contains("has reached its minimum free space");
           });
       assertThat(next.get() - CLIENTS).isBetween(100, MOST - 1);
       assertThat(s3.getObjectAsBytes(r -> r.bucket("small").key("k0")).asByteArray())

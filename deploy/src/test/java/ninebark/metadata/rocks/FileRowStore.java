@@ -20,6 +20,7 @@ import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
 import ninebark.metadata.state.Draft;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.shard.RocksMemory;
 
 /**
@@ -148,6 +149,10 @@ public final class FileRowStore implements AutoCloseable {
       stored.write(changes);
     }
     applied = position;
+  }
+
+  public FileRowStore borrowingFrom(Reserve lender) {
+    return this;
   }
 
   public CompletableFuture<Void> copyInBackground(RocksRowStore.CopyTask task) throws IOException {

@@ -35,8 +35,12 @@ public final class IndexFolder implements AutoCloseable {
   /** Raft id of every standalone replica; it must never change, because folders store it. */
   public static final String STANDALONE_ID = "r1";
 
-  /** Reserve for the log, for flushes, and for compactions while objects are being deleted. */
-  public static final long RESERVE_BYTES = 160L << 20;
+  /**
+   * The free space below which the index takes no more data. It is left for the log, flushes and
+   * compactions while objects are being deleted. Unlike the {@link Reserve}, other programs can
+   * take it.
+   */
+  public static final long MIN_FREE_BYTES = 160L << 20;
 
   /** The most entries at the end of the log that wait for their agreement. */
   public static final int ENTRIES_IN_FLIGHT = 1;
@@ -53,12 +57,12 @@ public final class IndexFolder implements AutoCloseable {
   private final UUID group;
   private final Reserve reserve;
 
-  private IndexFolder(Path folder, FileChannel lock, String replica, UUID group) {
+  private IndexFolder(Path folder, FileChannel lock, String replica, UUID group, Reserve reserve) {
     this.folder = folder;
     this.lock = lock;
     this.replica = replica;
     this.group = group;
-    reserve = reserve(folder);
+    this.reserve = reserve;
   }
 
   /**
@@ -81,6 +85,12 @@ public final class IndexFolder implements AutoCloseable {
    *     version
    */
   public static IndexFolder open(Path folder, String replica, UUID newGroup) throws IOException {
+    return open(folder, replica, newGroup, reserve(folder));
+  }
+
+  /** Opens a folder with a given reserve. All partitions of a server share that of the root. */
+  public static IndexFolder open(Path folder, String replica, UUID newGroup, Reserve reserve)
+      throws IOException {
     Files.createDirectories(folder);
     var channel =
         FileChannel.open(
@@ -92,7 +102,7 @@ public final class IndexFolder implements AutoCloseable {
         requireEmpty(folder);
         write(file, replica, newGroup);
       }
-      return new IndexFolder(folder, channel, replica, read(file, replica));
+      return new IndexFolder(folder, channel, replica, read(file, replica), reserve);
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
@@ -44,12 +43,12 @@ import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.Reserve;
-import ninebark.storagenode.file.Shortage;
 import ninebark.storagenode.file.StalledDevices;
 import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
@@ -95,7 +94,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
   /** A mirror on the replica's own device leaves this space free, before the index needs it. */
-  private static final long SPARE_BYTES = 2 * IndexFolder.RESERVE_BYTES;
+  private static final long SPARE_BYTES = 2 * IndexFolder.MIN_FREE_BYTES;
 
   /** The order is fixed, so that a device always keeps the mirror on the same disk. */
   private static final Comparator<DiskLocation> BY_ID =
@@ -196,7 +195,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private volatile Optional<BackgroundLoop> loop = Optional.empty();
   private Optional<Thread> homeCheck = Optional.empty();
 
-  private IndexMirrors(Path home, List<DiskLocation> disks, RocksMemory memory) {
+  private IndexMirrors(Path home, List<DiskLocation> disks, RocksMemory memory) throws IOException {
     this.home = home;
     homeDrive = Drives.of(Files.exists(home) ? home : home.toAbsolutePath().getParent());
     this.disks = () -> disks;
@@ -250,24 +249,28 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     if (set.equals(MirrorSet.NONE) && Files.notExists(ownSet())) {
       return true;
     }
-    try {
-      var own = MirrorSet.read(ownSet());
-      if (own.epoch() > set.epoch()) {
-        set = own;
-      }
-      return own.equals(set);
-    } catch (IOException missing) {
-      requireNoShortage(missing);
-      LOG.warn("{}: cannot be read", ownSet(), missing);
-      return false;
-    }
+    var own = readSet(ownSet(), Level.WARN);
+    set = own.filter(found -> found.epoch() > set.epoch()).orElse(set);
+    return own.equals(Optional.of(set));
   }
 
-  /** A shortage says nothing about a file, so no replica or mirror is given up for it. */
-  private static void requireNoShortage(IOException failure) throws IOException {
-    if (Shortage.of(failure).isPresent()) {
-      throw failure;
-    }
+  /** Returns the set in a file; empty if the file is missing or damaged. */
+  private static Optional<MirrorSet> readSet(Path file, Level ofDamage) throws IOException {
+    return Damage.readIfSound(
+        () -> MirrorSet.read(file),
+        damage -> LOG.atLevel(ofDamage).setCause(damage).log("{}: cannot be read", file));
+  }
+
+  /** Returns what was read from the mirror on a disk; empty if the mirror is damaged. */
+  private static <T> Optional<T> readMirror(DiskLocation disk, Damage.Reading<T> reading)
+      throws IOException {
+    return Damage.readIfSound(
+        reading,
+        damage ->
+            LOG.error(
+                "the index mirror on disk {} is damaged: {}",
+                disk.disk(),
+                Failures.describe(damage)));
   }
 
   private Path ownSet() {
@@ -294,13 +297,8 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    *
    * @param home the folder of the replica, which may be missing
    */
-  public static long epoch(Path home) {
-    try {
-      return MirrorSet.read(setCopy(home)).epoch();
-    } catch (IOException missing) {
-      LOG.debug("{} cannot be read", setCopy(home), missing);
-      return 0;
-    }
+  public static long epoch(Path home) throws IOException {
+    return readSet(setCopy(home), Level.DEBUG).map(MirrorSet::epoch).orElse(0L);
   }
 
   /**
@@ -340,31 +338,20 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   }
 
   /** Returns the newest readable set of each device. */
-  private Map<String, MirrorSet> sets() {
+  private Map<String, MirrorSet> sets() throws IOException {
     var found = new HashMap<String, MirrorSet>();
     var tree = FailureDomains.ofServer(disks.get());
     for (var disk : tree.folders()) {
-      try {
-        addSet(found, device(tree, disk), mirrorFolder(disk).resolve(SET_FILE));
-      } catch (IOException missing) {
-        LOG.debug("disk {} has no set of index mirrors", disk.disk(), missing);
-      }
+      addSet(found, device(tree, disk), mirrorFolder(disk).resolve(SET_FILE));
     }
-    try {
-      addSet(found, OWN_DEVICE, ownSetCopy());
-    } catch (IOException missing) {
-      LOG.debug("{} cannot be read", ownSetCopy(), missing);
-    }
+    addSet(found, OWN_DEVICE, ownSetCopy());
     return found;
   }
 
   private static void addSet(Map<String, MirrorSet> found, String device, Path file)
       throws IOException {
-    var _ =
-        found.merge(
-            device,
-            MirrorSet.read(file),
-            (first, second) -> first.epoch() >= second.epoch() ? first : second);
+    readSet(file, Level.DEBUG)
+        .ifPresent(read -> found.merge(device, read, (one, other) -> newest(List.of(one, other))));
   }
 
   private static MirrorSet newest(Collection<MirrorSet> sets) {
@@ -442,7 +429,8 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   }
 
   /** Finds the mirrors of a replica in a Raft group, and changes nothing. */
-  public static IndexMirrors ofMember(Path home, List<DiskLocation> disks, RocksMemory memory) {
+  public static IndexMirrors ofMember(Path home, List<DiskLocation> disks, RocksMemory memory)
+      throws IOException {
     return new IndexMirrors(home, disks, memory);
   }
 
@@ -454,23 +442,10 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    */
   public boolean mayBeAheadOf(OptionalLong lastOwn) throws IOException {
     // A recovery supersedes the mirrors by a set without any, which this call takes over.
-    boolean knowsOlderSet = !isCurrent() && hasReadableSet();
+    // A member may have no set, although a disk has kept that of the single server.
+    boolean knowsOlderSet = !isCurrent() && readSet(ownSet(), Level.DEBUG).isPresent();
     return hasMirrors()
-        && (knowsOlderSet
-            || lastOwn.isEmpty()
-            || disks.get().stream()
-                .filter(disk -> set.disks().contains(disk.disk()))
-                .anyMatch(disk -> endsAfter(disk, lastOwn.getAsLong())));
-  }
-
-  /** A member may have no set, although a disk has kept that of the single server. */
-  private boolean hasReadableSet() {
-    try {
-      var _ = MirrorSet.read(ownSet());
-      return true;
-    } catch (IOException _) {
-      return false;
-    }
+        && (knowsOlderSet || lastOwn.isEmpty() || anyEndsAfter(lastOwn.getAsLong()));
   }
 
   /** Returns the folders of the current mirrors that can be read. */
@@ -478,23 +453,23 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     return complete(set).stream().map(IndexMirrors::mirrorFolder).toList();
   }
 
-  private static boolean endsAfter(DiskLocation disk, long index) {
-    try {
-      return Mirror.end(mirrorFolder(disk), index).index() > index;
-    } catch (IOException damaged) {
-      LOG.warn("the index mirror on disk {} cannot be read", disk.disk(), damaged);
-      return false;
+  private boolean anyEndsAfter(long index) throws IOException {
+    for (var disk : disks.get()) {
+      if (set.disks().contains(disk.disk())
+          && readMirror(disk, () -> Mirror.end(mirrorFolder(disk), index).index() > index)
+              .orElse(false)) {
+        return true;
+      }
     }
+    return false;
   }
 
   /** Copies the rows of the newest readable mirror into a new folder, and changes nothing else. */
   public Optional<Restored> copyRows(Path into) throws IOException {
     for (var disk : complete(newest(sets().values()))) {
-      try {
-        return Optional.of(new Restored(disk, copyRows(mirrorFolder(disk), into)));
-      } catch (IOException damaged) {
-        requireNoShortage(damaged);
-        LOG.error("the index mirror on disk {} is damaged", disk.disk(), damaged);
+      var restored = readMirror(disk, () -> new Restored(disk, copyRows(mirrorFolder(disk), into)));
+      if (restored.isPresent()) {
+        return restored;
       }
     }
     return Optional.empty();
@@ -519,8 +494,8 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
           reason,
           disk.disk(),
           disk.drive());
-      try {
-        var restored = new Restored(disk, build(mirrorFolder(disk)));
+      var restored = readMirror(disk, () -> new Restored(disk, build(mirrorFolder(disk))));
+      if (restored.isPresent()) {
         Folders.delete(home);
         Files.move(work().resolve("index"), home, StandardCopyOption.ATOMIC_MOVE);
         Folders.sync(home.toAbsolutePath().getParent());
@@ -532,14 +507,11 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
         LOG.warn(
             "index in {}: restored, its newest change is of {}. {}",
             home,
-            restored.newest(),
+            restored.get().newest(),
             sharesDevice(disk)
                 ? "Only after a power failure may changes of the second after it be missing"
                 : "No acknowledged change is missing");
-        return Optional.of(restored);
-      } catch (IOException damaged) {
-        requireNoShortage(damaged);
-        LOG.error("the index mirror on disk {} is damaged", disk.disk(), damaged);
+        return restored;
       }
     }
     return Optional.empty();
@@ -547,43 +519,30 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   /** Returns the readable disks with a mirror of this set, the one with most entries first. */
   private List<DiskLocation> complete(MirrorSet newest) throws IOException {
-    var complete = new ArrayList<DiskLocation>();
-    var indexes = new HashMap<DiskLocation, Long>();
+    var indexes = new LinkedHashMap<DiskLocation, Long>();
     for (var disk : disks.get()) {
       if (newest.disks().contains(disk.disk()) && !isOld(disk, newest)) {
-        try {
-          indexes.put(disk, Mirror.lastIndex(mirrorFolder(disk)));
-          complete.add(disk);
-        } catch (NoSuchFileException missing) {
-          LOG.error("the index mirror on disk {} lacks {}", disk.disk(), missing.getFile());
-        } catch (IOException damaged) {
-          requireNoShortage(damaged);
-          LOG.error("the index mirror on disk {} is damaged", disk.disk(), damaged);
-        }
+        readMirror(disk, () -> Mirror.lastIndex(mirrorFolder(disk)))
+            .ifPresent(index -> indexes.put(disk, index));
       }
     }
-    complete.sort(Comparator.comparing(indexes::get).reversed());
-    return complete;
+    return indexes.keySet().stream().sorted(Comparator.comparing(indexes::get).reversed()).toList();
   }
 
   /**
    * Returns true if a disk has returned to an older state: then its mirror lacks newer changes. A
    * disk whose set cannot be read may have a complete mirror.
    */
-  private static boolean isOld(DiskLocation disk, MirrorSet newest) {
-    try {
-      if (MirrorSet.read(mirrorFolder(disk).resolve(SET_FILE)).epoch() >= newest.epoch()) {
-        return false;
-      }
-      LOG.error(
-          "the index mirror on disk {}, {}, is not used: it is an older state of this disk",
-          disk.disk(),
-          disk.drive());
-      return true;
-    } catch (IOException missing) {
-      LOG.debug("disk {} has no set of index mirrors", disk.disk(), missing);
+  private static boolean isOld(DiskLocation disk, MirrorSet newest) throws IOException {
+    var own = readSet(mirrorFolder(disk).resolve(SET_FILE), Level.DEBUG);
+    if (own.orElse(newest).epoch() >= newest.epoch()) {
       return false;
     }
+    LOG.error(
+        "the index mirror on disk {}, {}, is not used: it is an older state of this disk",
+        disk.disk(),
+        disk.drive());
+    return true;
   }
 
   private boolean sharesDevice(DiskLocation disk) {
@@ -708,7 +667,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    * @param unknown receives the entry that the replica's log lacks
    */
   private boolean isComplete(DiskLocation disk, long lastOwn, List<byte[]> unknown)
-      throws DamagedIndexException {
+      throws IOException {
     MirrorLog.End end;
     boolean hasLaterBase;
     try {
@@ -718,8 +677,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
         var _ = MirrorLog.read(mirrorFolder(disk), lastOwn, entry -> unknown.add(bytes(entry)));
         unknown.removeIf(entry -> entry.length == 0);
       }
-    } catch (IOException damaged) {
-      LOG.warn("the index mirror on disk {} is created again", disk.disk(), damaged);
+    } catch (IOException failure) {
+      var damage = Damage.orRethrow(failure);
+      LOG.warn("the index mirror on disk {} is created again", disk.disk(), damage);
       return false;
     }
     // A crash may leave the last entry in a mirror only.

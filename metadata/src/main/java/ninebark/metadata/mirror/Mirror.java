@@ -21,9 +21,9 @@ import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.rocks.TableFiles;
 import ninebark.storagenode.DiskId;
+import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
-import ninebark.storagenode.file.Shortage;
 import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -397,8 +397,14 @@ final class Mirror implements AutoCloseable {
   }
 
   private void deleteIfDamaged(RocksMemory memory) {
-    // A file of the log is shortened when the next file begins, which can disturb one reading.
-    var damage = damage(memory).filter(_ -> !closed).flatMap(_ -> damage(memory));
+    Optional<IOException> damage;
+    try {
+      // A file of the log is shortened when the next file begins, which can disturb one reading.
+      damage = damage(memory).isPresent() && !closed ? damage(memory) : Optional.empty();
+    } catch (IOException undecided) {
+      LOG.debug("{}: the index mirror is left to the next scrub", folder, undecided);
+      return;
+    }
     if (damage.isPresent() && !closed) {
       LOG.error("{}: the index mirror is damaged, and is created again", folder, damage.get());
       fail(damage.get());
@@ -414,7 +420,7 @@ final class Mirror implements AutoCloseable {
     }
   }
 
-  private Optional<IOException> damage(RocksMemory memory) {
+  private Optional<IOException> damage(RocksMemory memory) throws IOException {
     try (var _ = DriveUse.begin(folder.getParent())) {
       var links = folder.resolve(SCRUBBED);
       try {
@@ -424,9 +430,8 @@ final class Mirror implements AutoCloseable {
         Folders.delete(links);
       }
       return Optional.empty();
-    } catch (IOException damaged) {
-      // The next scrub checks a mirror that a shortage has kept from being read.
-      return Optional.of(damaged).filter(failure -> Shortage.of(failure).isEmpty());
+    } catch (IOException failure) {
+      return Optional.of(Damage.orRethrow(failure));
     }
   }
 

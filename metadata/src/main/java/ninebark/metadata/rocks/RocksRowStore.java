@@ -21,6 +21,7 @@ import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
 import ninebark.metadata.state.Draft;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.shard.RocksManifest;
 import ninebark.storagenode.shard.RocksMemory;
 import org.rocksdb.BlockBasedTableConfig;
@@ -91,6 +92,7 @@ public final class RocksRowStore implements AutoCloseable {
   private volatile AppliedPosition stored;
 
   private volatile AppliedPosition flushed;
+  private volatile Reserve reserve = Reserve.NONE;
 
   private RocksRowStore(
       RocksDB db, Map<Family, ColumnFamilyHandle> families, List<AutoCloseable> owned)
@@ -312,6 +314,15 @@ public final class RocksRowStore implements AutoCloseable {
     }
   }
 
+  /**
+   * Lets each flush, copy and {@link #shrink} borrow from a reserve during a shortage, because
+   * RocksDB refuses all changes, deletions included, once it has failed to write a table.
+   */
+  public RocksRowStore borrowingFrom(Reserve lender) {
+    reserve = lender;
+    return this;
+  }
+
   /** Returns a view that always reads the current rows. */
   public Rows live() {
     return live;
@@ -398,7 +409,8 @@ public final class RocksRowStore implements AutoCloseable {
   public void flush() throws IOException {
     live.awaitEnd();
     var position = stored;
-    try (var options = new FlushOptions().setWaitForFlush(true)) {
+    try (var options = new FlushOptions().setWaitForFlush(true);
+        var _ = reserve.lendIfShort()) {
       db.flush(options, List.copyOf(families.values()));
     } catch (RocksDBException e) {
       throw new IOException("cannot flush the rows of the index: " + Failures.describe(e), e);
@@ -413,7 +425,8 @@ public final class RocksRowStore implements AutoCloseable {
    * @param spareBytes how much may be copied
    */
   public void shrink(long spareBytes) throws IOException {
-    try {
+    try (var _ = reserve.lendIfShort()) {
+      flush();
       blobs.shrink(spareBytes, shrinking);
     } catch (RocksDBException e) {
       throw failure("cannot reclaim the space of deleted rows", e);
@@ -515,9 +528,15 @@ public final class RocksRowStore implements AutoCloseable {
     link(folder);
   }
 
+  private void writeCheckpoint(Path folder) throws IOException, RocksDBException {
+    try (var _ = reserve.lendIfShort()) {
+      checkpoints.write(folder);
+    }
+  }
+
   private void link(Path folder) throws IOException {
     try {
-      checkpoints.write(folder);
+      writeCheckpoint(folder);
     } catch (RocksDBException e) {
       throw new IOException(
           "cannot copy the rows of the index to " + folder + ": " + Failures.describe(e), e);
@@ -532,7 +551,7 @@ public final class RocksRowStore implements AutoCloseable {
    */
   public void checkpointToInspect(Path folder) throws IOException {
     try {
-      checkpoints.write(folder);
+      writeCheckpoint(folder);
     } catch (RocksDBException e) {
       throw failure("cannot copy the rows of the index to inspect them", e);
     }

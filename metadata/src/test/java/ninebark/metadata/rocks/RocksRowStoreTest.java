@@ -21,11 +21,14 @@ import java.util.stream.IntStream;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.state.Draft;
+import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.PerfLevel;
 import org.rocksdb.RocksDB;
 
@@ -35,6 +38,30 @@ class RocksRowStoreTest {
   private static final byte[] KEY_BEFORE_ALL = {};
 
   @TempDir Path folder;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"flush", "copy", "shrink"})
+  void whatever_writes_tables_borrows_from_the_reserve_during_a_shortage(String work)
+      throws Exception {
+    Files.createFile(folder.resolve("identity"));
+    var reserve = new Reserve(folder, 4, 4);
+    reserve.keep();
+    var piece = Files.writeString(folder.resolve("reserve/3"), "kept");
+    try (var memory = new RocksMemory(8 << 20, 8 << 20);
+        var store = RocksRowStore.open(folder.resolve("rows"), memory).borrowingFrom(reserve)) {
+      store.flush();
+      assertThat(piece).hasContent("kept");
+
+      reserve.note(new IOException("Disk quota exceeded"));
+      switch (work) {
+        case "flush" -> store.flush();
+        case "copy" -> store.checkpoint(folder.resolve("copy"));
+        default -> store.shrink(0);
+      }
+
+      assertThat(piece).as("a piece that was allocated again").hasBinaryContent(new byte[4]);
+    }
+  }
 
   /** Reads the files without closing the store, as after a crash. */
   @Test

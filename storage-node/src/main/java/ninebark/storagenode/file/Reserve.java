@@ -39,7 +39,7 @@ public final class Reserve {
   /** The shortage that a write has met. No measurement shows quotas and descriptors. */
   private volatile Optional<Shortage> met = Optional.empty();
 
-  private boolean isKept;
+  private volatile boolean isKept;
   private boolean isComplete;
   private int loanCount;
 
@@ -77,7 +77,13 @@ public final class Reserve {
   /** Creates the reserve, as far as there is room, and maintains it from now on. */
   public synchronized void keep() {
     isKept = true;
-    fill();
+    if (loanCount == 0) {
+      fill();
+    }
+  }
+
+  public boolean isKept() {
+    return isKept;
   }
 
   /** Completes the reserve after a shortage. At other times it touches no file. */
@@ -87,9 +93,15 @@ public final class Reserve {
     }
   }
 
-  /** Frees half of the reserve during a shortage, and otherwise nothing. */
+  /**
+   * Frees half of the reserve during a shortage, and otherwise nothing. A loan from before {@link
+   * #keep} delays the allocation, which would take the space that the write has counted on.
+   */
   public Loan lendIfShort() {
-    return shortage().isPresent() ? lend(2) : () -> {};
+    if (pieceCount == 0) {
+      return () -> {};
+    }
+    return !isKept || shortage().isPresent() ? lend(2) : () -> {};
   }
 
   /** Frees the whole reserve for a start, and keeps it afterwards. */
@@ -107,10 +119,7 @@ public final class Reserve {
 
   /** Deletes the last pieces, which are this part of those that exist. */
   private synchronized Loan lend(int divisor) {
-    if (!isKept) {
-      return () -> {};
-    }
-    if (loanCount++ == 0) {
+    if (loanCount++ == 0 && isKept) {
       var present =
           IntStream.range(0, pieceCount).mapToObj(this::piece).filter(Files::exists).toList();
       present.reversed().stream()
@@ -121,7 +130,7 @@ public final class Reserve {
   }
 
   private synchronized void endLoan() {
-    if (--loanCount == 0) {
+    if (--loanCount == 0 && isKept) {
       fill();
     }
   }

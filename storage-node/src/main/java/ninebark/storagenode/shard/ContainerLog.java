@@ -17,6 +17,7 @@ import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskSuspectException;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
 import ninebark.storagenode.file.Reserve;
@@ -190,10 +191,8 @@ final class ContainerLog {
     try {
       known = index.state();
       containers.load();
-    } catch (IOException | RuntimeException damage) {
-      if (Shortage.of(damage).isPresent()) {
-        throw damage;
-      }
+    } catch (IOException | RuntimeException failure) {
+      var damage = Damage.orRethrow(failure);
       index.markDamaged();
       throw new ShardIndex.DamagedException(damage);
     }

@@ -33,6 +33,7 @@ import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
@@ -41,7 +42,6 @@ import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PlatformFiles;
 import ninebark.storagenode.file.PrivateFolder;
 import ninebark.storagenode.file.RealDiskFiles;
-import ninebark.storagenode.file.Shortage;
 import ninebark.storagenode.file.StalledDevices;
 import ninebark.storagenode.units.Amounts;
 import org.slf4j.Logger;
@@ -587,11 +587,8 @@ public final class LocalDisks implements Disks {
       return new RocksShardIndex(folder, memory, bufferBytes);
     } catch (FormatVersionException newer) {
       throw newer;
-    } catch (IOException damaged) {
-      if (Shortage.of(damaged).isPresent()) {
-        // The index is intact, and its rebuild would take hours.
-        throw damaged;
-      }
+    } catch (IOException failure) {
+      var damaged = Damage.orRethrow(failure);
       LOG.warn(
           "{}: the disk's shard index cannot be used; it is rebuilt from the containers",
           folder,

@@ -30,6 +30,7 @@ import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PlatformFiles;
+import ninebark.storagenode.file.Shortage;
 import ninebark.storagenode.file.StalledDevices;
 import ninebark.storagenode.planner.DeviceClasses;
 import ninebark.storagenode.shard.DiskIdentity;
@@ -241,6 +242,10 @@ public final class DiskFolders {
     } catch (AccessDeniedException | FileAlreadyExistsException mistake) {
       throw mistake;
     } catch (IOException fault) {
+      if (Shortage.of(fault).equals(Optional.of(Shortage.DESCRIPTORS))) {
+        // No other drive would help.
+        throw fault;
+      }
       var other = substitute(config, disks).orElseThrow(() -> fault);
       LOG.error("data folder {}: cannot be used, using {} instead", config.data(), other, fault);
       return other;

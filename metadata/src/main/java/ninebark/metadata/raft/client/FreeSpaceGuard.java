@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Refuses commands that make the index grow while its devices have too little free space. So the
- * replicas can still start, read and delete. The disks keep their own, larger reserve against
+ * replicas can still start, read and delete. The disks keep their own, larger minimum against
  * shards.
  *
  * <p>Of three or more replicas, one may be full while all others have room, because each partition
@@ -45,7 +45,7 @@ public final class FreeSpaceGuard implements AutoCloseable {
 
   private static final long REMEMBERED_NANOS = Duration.ofMillis(100).toNanos();
 
-  /** Below this free space the replica here shrinks its files, before its reserve is reached. */
+  /** Below this free space the replica here shrinks its files, before the minimum is reached. */
   private static final long SHRINK_BELOW_BYTES = 32L << 20;
 
   /** Pause after shrinking, as a multiple of the time that shrinking took. */
@@ -110,11 +110,11 @@ public final class FreeSpaceGuard implements AutoCloseable {
   }
 
   /**
-   * Returns the bytes that may still be written here before the reserve is reached; negative within
-   * the reserve, and during any other shortage.
+   * Returns the bytes that may still be written here before the minimum free space is reached;
+   * negative below it, and during any shortage.
    */
   public long freeBytes() {
-    return reserve.shortage().isPresent() ? -IndexFolder.RESERVE_BYTES : deviceFreeBytes();
+    return reserve.shortage().isPresent() ? -IndexFolder.MIN_FREE_BYTES : deviceFreeBytes();
   }
 
   private long deviceFreeBytes() {
@@ -122,7 +122,7 @@ public final class FreeSpaceGuard implements AutoCloseable {
       return Long.MAX_VALUE;
     }
     try {
-      return device.get().getUsableSpace() - IndexFolder.RESERVE_BYTES;
+      return device.get().getUsableSpace() - IndexFolder.MIN_FREE_BYTES;
     } catch (IOException failure) {
       // Writing to a failed device reports the failure.
       LOG.debug("free space of the index's device is unknown", failure);
@@ -151,8 +151,8 @@ public final class FreeSpaceGuard implements AutoCloseable {
                 .shortage()
                 .map(shortage -> "the index cannot grow, because " + shortage.description())
                 .orElse(
-                    "the index's device has reached its reserve of "
-                        + (IndexFolder.RESERVE_BYTES >> 20)
+                    "the index's device has reached its minimum free space of "
+                        + (IndexFolder.MIN_FREE_BYTES >> 20)
                         + " MiB"))
         : fullReplica;
   }
@@ -180,7 +180,7 @@ public final class FreeSpaceGuard implements AutoCloseable {
       var _ =
           inRocksDb(
               () -> {
-                shrinker.run(Math.max(0, free + IndexFolder.RESERVE_BYTES) / 2);
+                shrinker.run(Math.max(0, free + IndexFolder.MIN_FREE_BYTES) / 2);
                 return true;
               });
       var pause = Duration.ofNanos(System.nanoTime() - start).multipliedBy(PAUSE_FACTOR);
@@ -232,8 +232,8 @@ public final class FreeSpaceGuard implements AutoCloseable {
             .filter(_ -> !hasRoom(all.size(), free.values()))
             .map(
                 voter ->
-                    "the device of the index replica %s has reached its reserve of %s MiB"
-                        .formatted(voter.id(), IndexFolder.RESERVE_BYTES >> 20));
+                    "the device of the index replica %s has reached its minimum free space of %s MiB"
+                        .formatted(voter.id(), IndexFolder.MIN_FREE_BYTES >> 20));
     if (found.isPresent() && fullReplica.isEmpty()) {
       LOG.warn("{}: the index takes no more data until space is freed", found.get());
     }

@@ -32,7 +32,7 @@ public record GroupHealth(int voterCount, Map<String, Server> servers, Set<Strin
   private static final int MEAN_FACTOR = 3;
 
   /** Below this free space, a replica leaves the entries to a majority that has more. */
-  private static final long LOW_BYTES = IndexFolder.RESERVE_BYTES / 2;
+  private static final long LOW_BYTES = IndexFolder.MIN_FREE_BYTES / 2;
 
   /** Below this free space, the next file of the log might end the process. */
   public static final long MIN_FREE_BYTES = 8L << 20;
@@ -79,8 +79,8 @@ public record GroupHealth(int voterCount, Map<String, Server> servers, Set<Strin
   private boolean isBetterOff(Server witness, Server suspect, Impairment kind) {
     return switch (kind) {
       case SPACE ->
-          suspect.freeBytes <= IndexFolder.RESERVE_BYTES
-              && witness.freeBytes > IndexFolder.RESERVE_BYTES;
+          suspect.freeBytes <= IndexFolder.MIN_FREE_BYTES
+              && witness.freeBytes > IndexFolder.MIN_FREE_BYTES;
       case DRIVE -> isOutlier(witness, suspect.drive, witness.drive);
       case LINK -> {
         var delay = witness.links.getOrDefault(suspect.process, Reading.NONE);

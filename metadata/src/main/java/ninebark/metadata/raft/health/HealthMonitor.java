@@ -290,7 +290,7 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
   @Override
   public boolean admitWrite(RaftServer.Division replica) {
     noteWrite();
-    return freeBytes > IndexFolder.RESERVE_BYTES || !of(replica).dropsBehind(freeBytes);
+    return freeBytes > IndexFolder.MIN_FREE_BYTES || !of(replica).dropsBehind(freeBytes);
   }
 
   @Override

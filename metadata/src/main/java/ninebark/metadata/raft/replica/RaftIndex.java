@@ -258,7 +258,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       ReplicaOptions options,
       Optional<RaftIndex> root)
       throws IOException {
-    var folder = IndexFolder.open(path, configured.replicaId(), configured.groupId());
+    var reserve = root.map(RaftIndex::reserve).orElseGet(() -> IndexFolder.reserve(path));
+    var folder = IndexFolder.open(path, configured.replicaId(), configured.groupId(), reserve);
     try {
       requireGroup(path, folder, configured);
       var hardState = new HardState(folder, !resync);

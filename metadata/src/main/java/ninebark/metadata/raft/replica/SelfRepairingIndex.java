@@ -416,7 +416,11 @@ public final class SelfRepairingIndex
       if (state == State.RESYNCING) {
         ReplicaResync.end(opening.path);
       }
+      boolean keepsReserve = reserve().isKept();
       replica = opening.open(resync);
+      if (keepsReserve) {
+        reserve().keep();
+      }
     } catch (IOException | RuntimeException failure) {
       // The next start continues the resync.
       panic.accept(failure);

@@ -123,7 +123,7 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
   private ReplicaRows(IndexFolder folder, RocksMemory memory) throws IOException {
     this.folder = folder;
     this.memory = memory;
-    this.store = RocksRowStore.open(folder.rows(), memory);
+    this.store = RocksRowStore.open(folder.rows(), memory).borrowingFrom(folder.reserve());
     readBounds();
   }
 
@@ -402,7 +402,7 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
   /** Flushes everything applied so far, as closing does too. */
   public void flush() throws IOException {
     long stamp = lock.readLock();
-    try (var _ = reserve().lendIfShort()) {
+    try {
       if (!closed) {
         store.flush();
       }
@@ -422,7 +422,7 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
     }
   }
 
-  /** A copy begins with a flush, after whose failure RocksDB would refuse all deletions. */
+  /** A copy for a mirror, a snapshot or an inspection can wait, so it is not worth the reserve. */
   private void requireCopyable() throws IOException {
     if (closed) {
       throw new IOException("the index is closed");
@@ -552,9 +552,8 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
   /** See {@link RocksRowStore#shrink}. */
   public void shrink(long spareBytes) throws IOException {
     long stamp = lock.readLock();
-    try (var _ = reserve().lendIfShort()) {
+    try {
       if (!closed) {
-        store.flush();
         store.shrink(spareBytes);
       }
     } finally {
@@ -652,7 +651,7 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
       buckets.beginChange();
       store.close();
       swapIn(folder, memory);
-      store = RocksRowStore.open(folder.rows(), memory);
+      store = RocksRowStore.open(folder.rows(), memory).borrowingFrom(folder.reserve());
       readBounds();
       buckets.endChange();
     } finally {
@@ -689,8 +688,7 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while closing the index");
     }
-    try (var closing = store;
-        var _ = reserve().lendIfShort()) {
+    try (var closing = store) {
       closing.flush();
     } finally {
       lock.unlockWrite(stamp);

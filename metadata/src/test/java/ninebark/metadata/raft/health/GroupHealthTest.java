@@ -84,7 +84,7 @@ class GroupHealthTest {
     var health = health("0 0 0", freeMiB, "0/0/0 0/0/0 0/0/0", current);
     var beyondReserve =
         health.current().stream()
-            .map(id -> health.servers().get(id).freeBytes() - IndexFolder.RESERVE_BYTES)
+            .map(id -> health.servers().get(id).freeBytes() - IndexFolder.MIN_FREE_BYTES)
             .toList();
     assertThat(health.dropsBehind(number(freeMiB, 0) << 20)).isEqualTo(dropsBehind);
     assertThat(FreeSpaceGuard.hasRoom(3, beyondReserve)).isEqualTo(takesData);

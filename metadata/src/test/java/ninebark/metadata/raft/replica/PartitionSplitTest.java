@@ -134,6 +134,12 @@ class PartitionSplitTest {
         }
       }
       check(load, () -> replicas.replicas().stream().map(RaftIndex::stateHashes).toList());
+      for (var root : replicas.replicas()) {
+        assertThat(root.dataPartitions())
+            .as("the partitions, which need the root's reserve on a full drive")
+            .extracting(RaftIndex::reserve)
+            .containsOnly(root.reserve());
+      }
       assertThat(replicas.panics).isEmpty();
     }
   }
