@@ -7,6 +7,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -14,6 +15,7 @@ import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
+import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.AwaitToRun;
 
 /**
@@ -27,6 +29,8 @@ public final class RatisInternals {
   private static final Field CACHE;
   private static final Method OPEN_SEGMENT_BYTES;
   private static final Field STATE;
+  private static final Field LAZY_LOG;
+  private static final Field LOG_STORAGE;
   private static final Method NOTE_VOTERS;
   private static final Method START;
   private static final Method FOLLOW;
@@ -41,6 +45,8 @@ public final class RatisInternals {
       CACHE = SegmentedRaftLog.class.getDeclaredField("cache");
       OPEN_SEGMENT_BYTES = CACHE.getType().getDeclaredMethod("getOpenSegmentSizeInBytes");
       STATE = replica.getDeclaredField("state");
+      LAZY_LOG = STATE.getType().getDeclaredField("log");
+      LOG_STORAGE = SegmentedRaftLog.class.getDeclaredField("storage");
       NOTE_VOTERS = STATE.getType().getDeclaredMethod("updateConfiguration", List.class);
       START = replica.getDeclaredMethod("startAsPeer", RaftPeerRole.class);
       FOLLOW =
@@ -54,6 +60,8 @@ public final class RatisInternals {
               CACHE,
               OPEN_SEGMENT_BYTES,
               STATE,
+              LAZY_LOG,
+              LOG_STORAGE,
               NOTE_VOTERS,
               START,
               FOLLOW,
@@ -72,6 +80,15 @@ public final class RatisInternals {
     try {
       PROPERTIES.set(replica, timeouts);
       ((AtomicBoolean) IS_FIRST_ELECTION.get(replica)).set(false);
+    } catch (IllegalAccessException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  /** Opens the log of a replica, and replaces the storage to which it writes term and vote. */
+  static void setLogStorage(RaftServer.Division replica, RaftStorage storage) {
+    try {
+      LOG_STORAGE.set(((Supplier<?>) LAZY_LOG.get(STATE.get(replica))).get(), storage);
     } catch (IllegalAccessException impossible) {
       throw new IllegalStateException(impossible);
     }

@@ -115,7 +115,8 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
         synchronize();
         return;
       } catch (IOException offline) {
-        if (deadline.left().isZero() || Thread.currentThread().isInterrupted()) {
+        // A single server has no other machine to wait for, so its own index has failed.
+        if (peers.isEmpty() || deadline.left().isZero() || Thread.currentThread().isInterrupted()) {
           throw offline;
         }
         LockSupport.parkNanos(RETRY_INTERVAL.toNanos());

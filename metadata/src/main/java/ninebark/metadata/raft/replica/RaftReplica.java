@@ -309,11 +309,7 @@ final class RaftReplica implements AutoCloseable {
               SettingsLog.of(division, hardState.mayVote()),
               division,
               service);
-      replica.serveOthers();
-      if (replicaMode instanceof ReplicaMode.Standalone) {
-        replica.awaitLeadership();
-      }
-      syncNew(folder);
+      replica.finishStart(folder);
       return replica;
     } catch (IOException | RuntimeException e) {
       service.refuseConnections();
@@ -750,9 +746,26 @@ final class RaftReplica implements AutoCloseable {
     return outcome.whenComplete((_, _) -> pending.remove(key, outcome));
   }
 
+  private void finishStart(IndexFolder folder) throws IOException {
+    try {
+      serveOthers();
+      if (stateMachine.isStandalone()) {
+        awaitLeadership();
+      }
+      syncNew(folder);
+    } catch (IOException | RuntimeException failure) {
+      // Entries are being applied already, so closing only Ratis's server might never end.
+      close();
+      throw failure;
+    }
+  }
+
   private void awaitLeadership() throws IOException {
     long deadline = System.nanoTime() + config.submitTimeout().toNanos();
     while (!isLeader()) {
+      if (stateMachine.hasFailed()) {
+        throw new IOException("the index replica has failed during its start");
+      }
       if (System.nanoTime() > deadline) {
         throw new IOException("the index replica was not ready within " + config.submitTimeout());
       }
@@ -914,10 +927,7 @@ final class RaftReplica implements AutoCloseable {
   private void awaitUpdater() {
     var deadline = Deadline.after(UPDATER_TIMEOUT);
     try {
-      var log = division.getRaftLog();
-      // A single replica commits all that it has appended.
-      long last =
-          stateMachine.isStandalone() ? log.getNextIndex() - 1 : log.getLastCommittedIndex();
+      long last = lastToApply();
       while (division.getInfo().isAlive()
           && division.getInfo().getLastAppliedIndex() < last
           && deadline.left().isPositive()) {
@@ -926,6 +936,19 @@ final class RaftReplica implements AutoCloseable {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private long lastToApply() {
+    var log = division.getRaftLog();
+    try {
+      // A single replica commits all that it has appended.
+      if (stateMachine.isStandalone() && !stateMachine.hasFailed()) {
+        return log.getNextIndex() - 1;
+      }
+    } catch (IllegalStateException closed) {
+      LOG.debug("the log has closed itself after a failed write", closed);
+    }
+    return log.getLastCommittedIndex();
   }
 
   /** Ratis does not wait for a replica that is closing itself, and may still apply entries. */

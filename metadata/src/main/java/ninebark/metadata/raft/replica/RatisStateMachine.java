@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -12,6 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import ninebark.metadata.Command;
+import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.Query;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.message.OutcomeFormat;
@@ -26,6 +29,7 @@ import ninebark.metadata.raft.storage.ReplicaRows;
 import ninebark.metadata.ratis.HardState;
 import ninebark.metadata.ratis.HostedGroups;
 import ninebark.metadata.ratis.IncomingSnapshots;
+import ninebark.metadata.ratis.TermStorage;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.state.Draft;
@@ -47,6 +51,7 @@ import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
@@ -67,6 +72,7 @@ final class RatisStateMachine extends BaseStateMachine {
   private final Checkpoints checkpoints;
   private final HardState hardState;
   private final boolean isStandalone;
+  private final boolean hadStoredVoters;
   private final Optional<IndexMirrors> mirrors;
   private final Optional<Partitions> partitions;
   private final Optional<RevertGuard> guard;
@@ -94,7 +100,8 @@ final class RatisStateMachine extends BaseStateMachine {
       Optional<Partitions> partitions,
       Optional<RevertGuard> guard,
       Features features,
-      Consumer<Throwable> panic) {
+      Consumer<Throwable> panic)
+      throws IOException {
     this.guard = guard;
     this.features = features;
     this.partitions = partitions;
@@ -102,8 +109,9 @@ final class RatisStateMachine extends BaseStateMachine {
     this.checkpoints = checkpoints;
     this.hardState = hardState;
     this.isStandalone = mode instanceof ReplicaMode.Standalone;
+    this.hadStoredVoters = !isStandalone && storedVoters().hasConfigurationEntry();
     this.mirrors = mode.indexMirrors();
-    this.panic = panic.andThen(_ -> onFailed.run());
+    this.panic = panic.andThen(_ -> hasFailed = true).andThen(_ -> onFailed.run());
   }
 
   /** Both are set before Ratis starts the replica. */
@@ -125,6 +133,7 @@ final class RatisStateMachine extends BaseStateMachine {
     onApplied = action;
   }
 
+  private volatile boolean hasFailed;
   private volatile Runnable onFailed = () -> {};
 
   /** Sets the action that follows a failure after which no entry is applied any more. */
@@ -161,6 +170,7 @@ final class RatisStateMachine extends BaseStateMachine {
     super.initialize(server, groupId, storage);
     replica = server.getDivision(groupId);
     if (guard.isPresent()) {
+      requireStoredVoters();
       groups.correct(
           replica,
           hardState,
@@ -171,6 +181,12 @@ final class RatisStateMachine extends BaseStateMachine {
     publishSnapshot();
     loadHistory();
     setLastAppliedTermIndex(termIndex(rows.applied()));
+    new TermStorage(replica, storage, rows.reserve(), panic).install();
+  }
+
+  /** Returns true after a failure from which the replica cannot continue. */
+  boolean hasFailed() {
+    return hasFailed;
   }
 
   /** Returns the guard of a voter of a group. */
@@ -325,17 +341,49 @@ final class RatisStateMachine extends BaseStateMachine {
     if (isStandalone) {
       return;
     }
-    var file = rows.folder().segments().resolve("raft-meta.conf");
+    var file = votersFile();
     try {
-      var stored = LogEntryProto.parseFrom(Files.readAllBytes(file));
+      var stored = storedVoters();
       if (stored.getIndex() != index || !stored.getConfigurationEntry().equals(voters)) {
-        throw new IOException(file + ": its write has failed; the log has the reason");
+        // Only a write of our own shows whether the reason is a shortage.
+        try (var _ = rows.reserve().lendIfShort()) {
+          var entry =
+              LogEntryProto.newBuilder()
+                  .setTerm(term)
+                  .setIndex(index)
+                  .setConfigurationEntry(voters);
+          var draft = file.resolveSibling(file.getFileName() + ".tmp");
+          Folders.sync(Files.write(draft, entry.build().toByteArray()));
+          Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+        }
       }
       Folders.sync(file.getParent());
     } catch (IOException e) {
       var failure = new IllegalStateException("cannot store the voters of the index", e);
       panic.accept(failure);
       throw failure;
+    }
+  }
+
+  /** Ratis also only logs a failed read of the voters, and would start with the founders. */
+  private void requireStoredVoters() throws IOException {
+    if (replica.getRaftConf().getLogEntryIndex() < 0 && hadStoredVoters) {
+      throw new IOException(votersFile() + ": a read has failed; start the server again");
+    }
+  }
+
+  private Path votersFile() {
+    return rows.folder().segments().resolve("raft-meta.conf");
+  }
+
+  /** Returns the entry with the voters that a start would use; an empty one if there is none. */
+  private LogEntryProto storedVoters() throws IOException {
+    try {
+      return LogEntryProto.parseFrom(Files.readAllBytes(votersFile()));
+    } catch (NoSuchFileException _) {
+      return LogEntryProto.getDefaultInstance();
+    } catch (InvalidProtocolBufferException unreadable) {
+      throw new DamagedIndexException(votersFile() + ": the list of voters is damaged", unreadable);
     }
   }
 
