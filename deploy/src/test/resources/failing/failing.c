@@ -10,6 +10,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -91,13 +93,17 @@ static int fails(const char *operation, const char *path) {
   return error;
 }
 
-static int file_fails(const char *operation, int file) {
-  char link[32], path[NAME];
-  if (is_exempt) return 0;
+static const char *path_of(int file, char *path) {
+  char link[32];
   sprintf(link, "/proc/self/fd/%d", file);
   ssize_t length = readlink(link, path, NAME - 1);
   path[length < 0 ? 0 : length] = 0;
-  return fails(operation, path);
+  return path;
+}
+
+static int file_fails(const char *operation, int file) {
+  char path[NAME];
+  return !is_exempt && fails(operation, path_of(file, path));
 }
 
 static const char *opening(const char *path, int may_create, int writes) {
@@ -122,7 +128,18 @@ static const char *opening(const char *path, int may_create, int writes) {
     return fails(opening(path, flags & O_CREAT, flags & O_ACCMODE), path) ? -1 : real(path, flags, mode); \
   }
 
+// Java closes a forgotten file when it collects its object. That happens soon in a busy test, and would hide the leak,
+// but it may never happen in an idle server. So the files that the JVM's cleaners close stay open.
+// The exception is the new file of the Raft log that Ratis forgets if it cannot write its header (FAULT-MODEL.md).
+static int is_leaked(int file) {
+  char thread[16] = "", path[NAME];
+  struct stat status;
+  prctl(PR_GET_NAME, thread);
+  return strstr(thread, "Cleaner") && !fstat(file, &status) && S_ISREG(status.st_mode) && !strstr(path_of(file, path), "/log_inprogress_");
+}
+
 typedef const char *Text;
+WRAP(int, close, (int f), (f), is_leaked(f), 0)
 WRAP_OPEN(open)
 WRAP_OPEN(open64)
 WRAP(FILE *, fopen, (Text p, Text m), (p, m), fails(opening(p, *m != 'r', *m != 'r'), p), NULL)
@@ -133,6 +150,7 @@ WRAP(int, link, (Text from, Text p), (from, p), fails("link", p), -1)
 WRAP(int, symlink, (Text from, Text p), (from, p), fails("link", p), -1)
 WRAP(int, rename, (Text from, Text p), (from, p), fails("rename", p), -1)
 WRAP(int, unlink, (Text p), (p), fails("delete", p), -1)
+WRAP(int, remove, (Text p), (p), fails("delete", p), -1)
 WRAP(int, rmdir, (Text p), (p), fails("delete", p), -1)
 WRAP(ssize_t, read, (int f, void *b, size_t n), (f, b, n), file_fails("read", f), -1)
 WRAP(ssize_t, pread, (int f, void *b, size_t n, off_t at), (f, b, n, at), file_fails("read", f), -1)

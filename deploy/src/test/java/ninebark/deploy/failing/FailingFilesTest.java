@@ -30,23 +30,27 @@ class FailingFilesTest {
   /** Each of these operations happens in its phase of every life. */
   private static final List<String> SAMPLE =
       List.of(
-          "INODES",
           "ONE_DRIVE,STOP,ENOSPC,ALL,write:system/data/index/rows/#.sst",
           "ONE_DRIVE,START,EMFILE,ALL,open:system/data/index/mirrors",
           "ONE_DRIVE,NEW_KEY,EIO,ONCE,sync:system/data/root.key.new",
           "DRIVES,START,ENOSPC,DRIVE,create:d#/index/MANIFEST-#",
-          "DRIVES,UPLOADS,EROFS,ONCE,write:d#/index-mirror/log-#");
+          "DRIVES,UPLOADS,EROFS,ONCE,write:d#/index-mirror/log-#",
+          "ONE_DRIVE,START,ENOSPC,ONCE,sync:system/data/index/log/#/current/raft-meta.tmp",
+          "MEMBER,UPLOADS,ENOSPC,DRIVE,write:system/data/index/log/#/current/log_inprogress_#");
 
   @TempDir Path folder;
 
   @Test
   @Tag("gate")
   void a_sample_of_faults_and_full_drives_loses_nothing_and_ends_by_itself() throws Exception {
-    sweep(Stream.concat(SAMPLE.stream(), Stream.of(Fix.values()).map(fix -> fix.fault)).toList());
+    var ofFixes =
+        Stream.of(Fix.values()).filter(fix -> fix != Fix.LENT_RESERVE).map(fix -> fix.fault);
+    var lives = Plan.lives(Stream.concat(SAMPLE.stream(), ofFixes).map(Fault::parse).toList());
+    sweep(Stream.concat(lives.stream(), Stream.of("BYTES", "INODES")).toList());
   }
 
   /**
-   * Plays the cases of the property {@code ninebark.faults}, which are separated by spaces, or else
+   * Plays the lives of the property {@code ninebark.faults}, which are separated by spaces, or else
    * a fault for each kind of operation.
    */
   @Test
@@ -86,7 +90,7 @@ class FailingFilesTest {
             JvmOptions.ECONOMICAL,
             "-Xmx2g",
             "-XX:MaxDirectMemorySize=4g"));
-    Stream.of("ninebark.seed", "ninebark.phases", "ninebark.cases")
+    Stream.of("ninebark.seed", "ninebark.phases")
         .filter(name -> System.getProperty(name) != null)
         .forEach(name -> command.add("-D" + name + "=" + System.getProperty(name)));
     command.addAll(

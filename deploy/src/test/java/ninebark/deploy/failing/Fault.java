@@ -49,7 +49,11 @@ record Fault(Layout layout, Phase phase, Errno errno, Extent extent, String kind
     NEW_KEY,
     REPLACEMENT,
     STOP,
-    START
+    START;
+
+    boolean isRunning() {
+      return this != FIRST_START && this != STOP && this != START;
+    }
   }
 
   /** An error number of Linux, with the operations that can return it. */
@@ -93,9 +97,13 @@ record Fault(Layout layout, Phase phase, Errno errno, Extent extent, String kind
    * operation of one kind from the same code in each phase, and a start or stop of a single server
    * does so on any number of drives.
    */
-  String subject(String ofKind) {
-    boolean isRunning = !Set.of(Phase.FIRST_START, Phase.START, Phase.STOP).contains(phase);
-    return (isRunning ? layout : phase + " " + (layout == Layout.MEMBER)) + " " + ofKind;
+  String subject() {
+    var place = kind.replace(":system/data/disks/az-#/disk-#", ":d#");
+    return (phase.isRunning() ? layout : phase + " " + (layout == Layout.MEMBER)) + " " + place;
+  }
+
+  Fault withKind(String other) {
+    return new Fault(layout, phase, errno, extent, other);
   }
 
   static Fault parse(String text) {

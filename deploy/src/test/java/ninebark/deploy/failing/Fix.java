@@ -26,8 +26,16 @@ enum Fix {
       "BYTES",
       "FAILED BYTES",
       "storage-node/src/main/java/ninebark/storagenode/file/Reserve.java",
-      "return shortage().isPresent() ? lend(2)",
-      "return false ? lend(2)");
+      "shortage().isPresent() ? lend(2)",
+      "false ? lend(2)"),
+
+  /** A failed truncation left a container open, so that its drive could not be unmounted. */
+  CLOSED_FILES(
+      "ONE_DRIVE,STOP,EIO,DRIVE,truncate:system/data/disks/az-#/disk-#/containers/#.nbc",
+      "files that stay open",
+      "storage-node/src/main/java/ninebark/storagenode/file/RealDiskFile.java",
+      "finishWriting();",
+      "closeDirect();");
 
   final String fault;
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import ninebark.deploy.failing.Fault.Errno;
 import ninebark.deploy.failing.Fault.Layout;
 import ninebark.deploy.failing.Fault.Phase;
@@ -16,7 +16,8 @@ import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
 
 /**
- * The short life of a store, in one phase of which file operations fail.
+ * The short life of a store, in some phases of which file operations fail. An instance plays one of
+ * these faults.
  *
  * <p>During a shortage, the process must not end, and {@code status} must blame no drive. Without
  * free space, reads must go on. After any fault, and after one new start if the process has ended,
@@ -34,12 +35,13 @@ final class Life {
   private final Site site;
   private boolean isReplaced;
   private boolean wasRevived;
+  private boolean wasRestarted;
 
   /**
    * @param kinds those of the operations in the phase
    * @param hasFailed false if the phase had no operation of the fault's kind this time
    */
-  record Outcome(List<String> kinds, boolean hasFailed) {}
+  record Outcome(Fault fault, List<String> kinds, boolean hasFailed) {}
 
   private Life(Fault fault, FailingFiles files, Site site) {
     this.fault = fault;
@@ -47,21 +49,54 @@ final class Life {
     this.site = site;
   }
 
-  static Outcome live(Fault fault, FailingFiles files, Path folder) throws Exception {
-    var settings = fault.phase() == Phase.SNAPSHOT ? "snapshots: {interval: 2 s}" : "";
-    try (var site = new Site(fault.layout(), folder, settings)) {
-      try {
-        return new Life(fault, files, site).live();
-      } finally {
-        files.heal();
+  /** Plays faults of one layout, one after the other, on the same store. */
+  static List<Outcome> live(List<Fault> faults, FailingFiles files, Path folder) throws Exception {
+    boolean needsSnapshots = faults.stream().anyMatch(fault -> fault.phase() == Phase.SNAPSHOT);
+    var settings = needsSnapshots ? "snapshots: {interval: 2 s}" : "";
+    try (var site = new Site(faults.getFirst().layout(), folder, settings)) {
+      if (faults.getFirst().phase() != Phase.FIRST_START) {
+        site.start();
+        site.awaitHealthy();
       }
+      var outcomes = new ArrayList<Outcome>();
+      for (var fault : faults) {
+        try {
+          outcomes.add(new Life(fault, files, site).outlast());
+        } catch (AssertionError broken) {
+          throw new AssertionError("at " + fault + ": " + broken.getMessage(), broken);
+        } finally {
+          files.heal();
+        }
+      }
+      if (outcomes.stream().anyMatch(Outcome::hasFailed)) {
+        site.stop();
+        site.start();
+        site.awaitHealthy();
+        site.checkObjects();
+      }
+      site.stop();
+      return outcomes;
     }
   }
 
-  private Outcome live() throws Exception {
+  private Outcome outlast() throws Exception {
+    prepare();
+    Journal.note("begins " + fault);
+    files.arm(site.root, fault);
+    runPhase();
+    var outcome = new Outcome(fault, files.kinds(), files.hasFailed());
+    if (outcome.hasFailed) {
+      checkDuringFault();
+    }
+    Journal.note("ends the fault");
+    watchIndex();
+    files.heal();
+    checkAfterFault();
+    return outcome;
+  }
+
+  private void prepare() throws IOException {
     if (fault.phase() != Phase.FIRST_START) {
-      site.start();
-      site.awaitHealthy();
       assertThat(site.put(Site.SMALL)).isEqualTo(200);
       // A read opens further descriptors, which must be closed too.
       site.checkObjects();
@@ -72,17 +107,15 @@ final class Life {
     if (fault.phase() == Phase.START) {
       site.stop();
     }
-    Journal.note("begins " + fault);
-    files.arm(site.root, fault);
-    runPhase();
-    var outcome = new Outcome(files.kinds(), files.hasFailed());
-    if (outcome.hasFailed) {
-      checkDuringFault();
-      Journal.note("ends the fault");
-      files.heal();
-      checkAfterFault();
+    watchIndex();
+  }
+
+  private void watchIndex() throws IOException {
+    if (fault.errno().isShortage() && fault.layout() == Layout.ONE_DRIVE) {
+      site.rememberIndex();
+    } else {
+      site.allowRestoredIndex();
     }
-    return outcome;
   }
 
   private void runPhase() throws Exception {
@@ -132,7 +165,7 @@ final class Life {
     return isReplaced;
   }
 
-  private void checkDuringFault() {
+  private void checkDuringFault() throws IOException {
     if (fault.extent() != Fault.Extent.ONCE) {
       Pace.pause(FAULT_TIME);
     }
@@ -146,7 +179,7 @@ final class Life {
     // A member leaves its clients to the others while it starts again.
     if (fault.errno() == Errno.ENOSPC
         && fault.layout() != Layout.MEMBER
-        && !Set.of(Phase.FIRST_START, Phase.START, Phase.STOP).contains(fault.phase())) {
+        && fault.phase().isRunning()) {
       Waiting.awaitAsserted(Site.TIMEOUT, site::checkObjects);
     }
   }
@@ -157,7 +190,6 @@ final class Life {
   }
 
   private void checkAfterFault() throws Exception {
-    var identity = site.indexIdentity();
     if (fault.phase() == Phase.STOP) {
       site.stop();
       site.start();
@@ -165,20 +197,28 @@ final class Life {
     if (fault.phase() == Phase.REPLACEMENT) {
       Waiting.await(Site.TIMEOUT, () -> revive() && replaceDrive());
     }
-    Waiting.holdsWithin(Site.TIMEOUT, () -> revive() && site.problems().isEmpty());
-    assertThat(site.warnings()).as("warnings after the fault").isEmpty();
-    site.awaitHealthy();
-    site.checkObjects();
-    site.stop();
-    site.start();
-    site.awaitHealthy();
-    site.checkObjects();
-    if (fault.errno().isShortage() && fault.layout() == Layout.ONE_DRIVE && identity.isPresent()) {
-      assertThat(site.indexIdentity())
-          .as("the index, which no shortage may make outdated")
-          .isEqualTo(identity);
+    if (!Waiting.holdsWithin(Site.TIMEOUT, this::isHealthy)) {
+      assertThat(site.problems()).as("problems after the fault").isEmpty();
     }
-    site.stop();
+    site.checkObjects();
+  }
+
+  /** Follows the advice to restart a server that has left the drive of its data folder. */
+  private boolean isHealthy() throws Exception {
+    if (!revive()) {
+      return false;
+    }
+    // Only a change shows the server that a flush or compaction of its index has failed.
+    site.server().s3("DELETE", "/life/missing", new byte[0]);
+    var problems = site.problems();
+    if (!wasRestarted
+        && fault.errno() != Errno.EMFILE
+        && problems.stream().anyMatch(text -> text.contains("then restart the server"))) {
+      wasRestarted = true;
+      site.stop();
+      site.start();
+    }
+    return problems.isEmpty();
   }
 
   /** Starts a process again that the fault has ended, and returns true if the server runs. */

@@ -24,6 +24,7 @@ import ninebark.deploy.fixture.Bodies;
 import ninebark.deploy.fixture.TestMachines;
 import ninebark.deploy.fixture.TestStore;
 import ninebark.deploy.membership.JoinOptions;
+import ninebark.deploy.owner.Journal;
 import ninebark.deploy.owner.Volume;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.fixture.Waiting;
@@ -73,6 +74,8 @@ final class Site implements AutoCloseable {
 
   private final Set<Integer> deleted = new TreeSet<>();
   private int uploadCount;
+  private Optional<String> keptIndex = Optional.empty();
+  private List<String> notedWarnings = List.of();
 
   /**
    * @param settings further lines of the configuration
@@ -143,6 +146,10 @@ final class Site implements AutoCloseable {
   /** Returns what keeps the store from being OK, with a mirror, and from taking an upload. */
   List<String> problems() throws IOException {
     var warnings = warnings();
+    if (!warnings.equals(notedWarnings)) {
+      Journal.note("sees the warnings " + warnings);
+      notedWarnings = warnings;
+    }
     if (!warnings.isEmpty()) {
       return warnings;
     }
@@ -222,7 +229,12 @@ final class Site implements AutoCloseable {
     return statuses;
   }
 
-  void checkObjects() {
+  void checkObjects() throws IOException {
+    if (keptIndex.isPresent()) {
+      assertThat(indexIdentity())
+          .as("the index, which no shortage may make outdated")
+          .isEqualTo(keptIndex);
+    }
     objects.forEach(
         (number, size) -> {
           var reply = server().s3("GET", "/life/" + number, new byte[0]);
@@ -232,6 +244,17 @@ final class Site implements AutoCloseable {
     for (int number : deleted) {
       assertThat(server().s3("GET", "/life/" + number, new byte[0]).status()).isEqualTo(404);
     }
+  }
+
+  /** Requires from now on that the index is not restored from a mirror. */
+  void rememberIndex() throws IOException {
+    if (keptIndex.isEmpty()) {
+      keptIndex = indexIdentity();
+    }
+  }
+
+  void allowRestoredIndex() {
+    keptIndex = Optional.empty();
   }
 
   /** Returns a text that changes when the index is restored from a mirror. */
@@ -244,11 +267,19 @@ final class Site implements AutoCloseable {
   private static void awaitNoOpenFile(Path below) {
     Waiting.awaitAsserted(
         TIMEOUT.dividedBy(6),
-        () ->
-            assertThat(Stream.of(new File("/proc/self/fd").listFiles()).flatMap(Site::target))
-                .as("files that stay open")
-                .filteredOn(file -> file.startsWith(below))
-                .isEmpty());
+        () -> {
+          var open =
+              Stream.of(new File("/proc/self/fd").listFiles())
+                  .flatMap(Site::target)
+                  .filter(file -> file.startsWith(below))
+                  .toList();
+          if (!open.isEmpty()
+              && open.stream().allMatch(file -> file.toString().contains("/log_inprogress_"))) {
+            // The library lets the collector close only this file, which Ratis may have forgotten.
+            System.gc();
+          }
+          assertThat(open).as("files that stay open").isEmpty();
+        });
   }
 
   private static Stream<Path> target(File descriptor) {

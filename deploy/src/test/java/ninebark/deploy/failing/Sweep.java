@@ -8,19 +8,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import ninebark.deploy.failing.Fault.Errno;
-import ninebark.deploy.failing.Fault.Extent;
 import ninebark.deploy.failing.Fault.Layout;
 import ninebark.deploy.owner.Journal;
 import ninebark.deploy.owner.Volume;
@@ -31,14 +30,24 @@ import ninebark.storagenode.file.Shortage;
  * run at once, because they mostly wait.
  */
 public final class Sweep {
-  private static final int THREADS = Integer.getInteger("ninebark.threads", 12);
+  private static final int THREADS = Integer.getInteger("ninebark.threads", 16);
 
+  /** Exceeds the size of the gate's sample, all of whose faults must therefore be reached. */
+  private static final int REACHED_PER_MISSED = 15;
+
+  /** A cluster counts as so many lives, because its members time out on an overloaded machine. */
+  private static final int CLUSTER_WEIGHT = Math.min(5, THREADS);
+
+  private final Semaphore capacity = new Semaphore(THREADS, true);
   private final Path root;
   private final Path logs;
   private final BlockingQueue<FailingFiles> watches =
       new ArrayBlockingQueue<>(
           THREADS, false, IntStream.range(0, THREADS).mapToObj(FailingFiles::new).toList());
   private final AtomicInteger lifeCount = new AtomicInteger();
+  private final AtomicInteger failedCount = new AtomicInteger();
+  private final AtomicInteger outlastedCount = new AtomicInteger();
+  private final List<String> remaining = new CopyOnWriteArrayList<>();
 
   private Sweep(Path root, Path logs) {
     this.root = root;
@@ -46,8 +55,9 @@ public final class Sweep {
   }
 
   /**
-   * The arguments are an empty folder, a folder for logs, and cases: {@link Fault}s, or the {@link
-   * Shortage} of a {@link FullDrive}. Without any, it sweeps all kinds of operations.
+   * The arguments are an empty folder, a folder for logs, and lives: {@link Fault}s joined by a
+   * plus, or the {@link Shortage} of a {@link FullDrive}. Without any, it sweeps all kinds of
+   * operations.
    */
   public static void main(String[] arguments) throws Exception {
     Journal.install();
@@ -56,111 +66,116 @@ public final class Sweep {
     new Volume(Path.of(arguments[0]), 100).mountEmpty();
     var sweep = new Sweep(Path.of(arguments[0]), Files.createDirectories(Path.of(arguments[1])));
     var chosen = Stream.of(arguments).skip(2).toList();
-    var faults = chosen.isEmpty() ? sweep.allFaults() : chosen;
-    var outcomes = sweep.play(faults);
-    long failedCount = outcomes.stream().filter(Optional::isEmpty).count();
-    long missedCount =
-        outcomes.stream().flatMap(Optional::stream).filter(one -> !one.hasFailed()).count();
+    var missed = chosen.isEmpty() ? sweep.sweep() : missed(sweep.play(chosen));
+    missed.forEach(fault -> System.out.println("did not reach its operation: " + fault));
     System.out.printf(
-        "%d cases in %d s of CPU time: %d failed, and %d did not reach their operation%n",
-        faults.size(),
+        "%d lives in %d s of CPU time: %d failed, %d faults were outlasted, and %d not reached%n",
+        sweep.lifeCount.get(),
         ProcessHandle.current().info().totalCpuDuration().orElseThrow().toSeconds(),
-        failedCount,
-        missedCount);
+        sweep.failedCount.get(),
+        sweep.outlastedCount.get(),
+        missed.size());
     // Background work does not fall into the same phase in each life.
-    System.exit(
-        failedCount == 0 && missedCount <= (chosen.isEmpty() ? faults.size() / 4 : 0) ? 0 : 1);
+    boolean isCovered = missed.size() <= sweep.outlastedCount.get() / REACHED_PER_MISSED;
+    System.exit(sweep.failedCount.get() == 0 && isCovered ? 0 : 1);
   }
 
   /**
-   * Records the kinds of operations of each phase, and returns a fault for each. The seed chooses
-   * its error and its extent, so further seeds try other combinations.
+   * Records the kinds of operations of each phase, and plays a fault for each.
+   *
+   * @return the faults that have not reached their operation in two attempts
    */
-  private List<String> allFaults() throws Exception {
+  private List<Fault> sweep() throws Exception {
     long seed = Long.getLong("ninebark.seed", System.currentTimeMillis());
     var random = new Random(seed);
     var phases =
         Stream.of(Layout.values())
             .flatMap(layout -> layout.phases().stream().map(phase -> Fault.none(layout, phase)))
-            .filter(
-                none -> none.toString().matches(System.getProperty("ninebark.phases", "") + ".*"))
+            .map(Fault::toString)
+            .filter(none -> none.matches(System.getProperty("ninebark.phases", "") + ".*"))
             .toList();
-    var recorded = play(phases.stream().map(Fault::toString).toList());
-    var faults = new ArrayList<String>();
-    var subjects = new HashSet<String>();
-    for (int at = 0; at < phases.size(); at++) {
-      var none = phases.get(at);
-      for (var kind : recorded.get(at).orElseThrow().kinds()) {
-        // The first snapshot of a store falls into any phase.
-        boolean isChance = kind.contains("index-copy") && none.phase() != Fault.Phase.SNAPSHOT;
-        if (isChance || !none.layout().tries(kind) || !subjects.add(none.subject(kind))) {
-          continue;
-        }
-        var errors = Stream.of(Errno.values()).filter(errno -> errno.hits(kind)).toList();
-        faults.add(
-            new Fault(
-                    none.layout(),
-                    none.phase(),
-                    errors.get(random.nextInt(errors.size())),
-                    Extent.values()[random.nextInt(Extent.values().length)],
-                    kind)
-                .toString());
-      }
-    }
-    Files.write(logs.resolve("cases.txt"), faults);
+    var recorded =
+        play(phases).stream()
+            .flatMap(one -> one.kinds().stream().map(one.fault()::withKind))
+            .toList();
+    var faults = Plan.faults(recorded, random);
     System.out.printf("found %d kinds of operations; the seed is %d%n", faults.size(), seed);
-    Collections.shuffle(faults, random);
-    return faults.subList(
-        0, Math.min(faults.size(), Integer.getInteger("ninebark.cases", faults.size())));
+    var lives = new ArrayList<>(Plan.lives(faults));
+    Collections.shuffle(lives, random);
+    lives.sort(Comparator.comparing(Sweep::isOfCluster));
+    var again = missed(play(lives)).stream().map(fault -> Plan.elsewhere(fault, recorded));
+    return missed(play(Plan.lives(again.toList())));
   }
 
-  /** Returns the outcome of each life, which is empty if it has failed. */
-  private List<Optional<Life.Outcome>> play(List<String> faults) throws Exception {
+  private static boolean isOfCluster(String life) {
+    return life.startsWith(Layout.MEMBER.name());
+  }
+
+  private static List<Fault> missed(List<Life.Outcome> outcomes) {
+    return outcomes.stream().filter(one -> !one.hasFailed()).map(Life.Outcome::fault).toList();
+  }
+
+  /** Returns the outcomes of the lives that have passed. */
+  private List<Life.Outcome> play(List<String> lives) throws Exception {
+    remaining.addAll(lives);
     try (var threads = Executors.newFixedThreadPool(THREADS)) {
-      var lives =
-          faults.stream().<Callable<Optional<Life.Outcome>>>map(one -> () -> play(one)).toList();
-      var outcomes = new ArrayList<Optional<Life.Outcome>>();
-      for (var result : threads.invokeAll(lives)) {
-        outcomes.add(result.get());
+      var tasks = lives.stream().<Callable<List<Life.Outcome>>>map(one -> () -> play(one)).toList();
+      var outcomes = new ArrayList<Life.Outcome>();
+      for (var result : threads.invokeAll(tasks)) {
+        outcomes.addAll(result.get());
       }
       return outcomes;
     }
   }
 
-  private Optional<Life.Outcome> play(String fault) throws IOException, InterruptedException {
+  private List<Life.Outcome> play(String life) throws IOException, InterruptedException {
     FailingFiles.exemptThread();
     var name = "life-" + lifeCount.incrementAndGet();
-    var file = logs.resolve(name + ".log");
+    var file = logs.resolve(name + "-" + ProcessHandle.current().pid() + ".log");
+    int weight = isOfCluster(life) ? CLUSTER_WEIGHT : 1;
+    capacity.acquire(weight);
     var watch = watches.take();
     long start = System.nanoTime();
     try (var log = new PrintStream(Files.newOutputStream(file), true, StandardCharsets.UTF_8)) {
       Journal.begin(log);
       try {
-        var outcome = live(fault, watch, root.resolve(name));
+        var outcomes = live(life, watch, root.resolve(name));
+        var missed = missed(outcomes);
+        outlastedCount.addAndGet(outcomes.size() - missed.size());
         System.out.printf(
-            "%s %s in %d s%n",
-            outcome.hasFailed() ? "passed" : "met no fault:",
-            fault,
-            Duration.ofNanos(System.nanoTime() - start).toSeconds());
-        Files.delete(file);
-        return Optional.of(outcome);
+            "%s passed in %d s: %s%s%n",
+            name,
+            Duration.ofNanos(System.nanoTime() - start).toSeconds(),
+            life,
+            missed.isEmpty() ? "" : " without " + missed);
+        remaining.remove(life);
+        return outcomes;
       } catch (Exception | AssertionError failure) {
+        failedCount.incrementAndGet();
         failure.printStackTrace(log);
         System.out.printf(
             "FAILED %s: %s%nThe log is %s. Replay: ./ninebark test 'FailingFilesTest#chosen*' '-Dninebark.faults=%1$s'%n",
-            fault, failure, file);
-        return Optional.empty();
+            life, failure, file);
+        return List.of();
       }
     } finally {
       watches.add(watch);
+      capacity.release(weight);
+      saveRemaining();
     }
   }
 
-  private static Life.Outcome live(String fault, FailingFiles watch, Path folder) throws Exception {
-    if (fault.contains(",")) {
-      return Life.live(Fault.parse(fault), watch, folder);
+  /** Lists the lives that have not passed yet, with which an interrupted sweep can be resumed. */
+  private synchronized void saveRemaining() throws IOException {
+    Files.writeString(logs.resolve("remaining.txt"), String.join(" ", remaining));
+  }
+
+  private static List<Life.Outcome> live(String life, FailingFiles watch, Path folder)
+      throws Exception {
+    if (life.contains(",")) {
+      return Life.live(Stream.of(life.split("\\+")).map(Fault::parse).toList(), watch, folder);
     }
-    FullDrive.outlast(Shortage.valueOf(fault), folder);
-    return new Life.Outcome(List.of(), true);
+    FullDrive.outlast(Shortage.valueOf(life), folder);
+    return List.of();
   }
 }
