@@ -1,7 +1,7 @@
 /**
  * Who sends a request, and what they may do. Start at {@link ninebark.gateway.access.Authorizer},
  * which combines the policies of accounts, identities and buckets with ACLs into one decision.
- * {@code RateLimiter} limits the requests and bytes of users, accounts and buckets.
+ * {@code RateLimiter} enforces the {@code Rate} of each user, account and bucket.
  *
  * <ul>
  *   <li>{@code sigv4} and {@code sigv2} verify signatures, with the allowed clock skew and the

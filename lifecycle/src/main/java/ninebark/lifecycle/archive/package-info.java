@@ -3,6 +3,10 @@
  * ninebark.lifecycle.archive.Manifest} describes it, {@link
  * ninebark.lifecycle.archive.ManifestWriter} writes it, and {@link
  * ninebark.lifecycle.archive.Archive} reads it. {@link ninebark.lifecycle.archive.Chains} decides
- * which manifests may be trusted. The package knows no schedule and no retention.
+ * which manifests may be trusted. {@code RestorePointSearch} chooses the one to restore.
+ *
+ * <p>{@code ChangedKeys} decides when all keys are scanned, and {@code WriterLimits} and {@code
+ * PackWriter} have the sizes. When a round runs and which restore points are kept is decided in
+ * {@code lifecycle.backup} and {@code lifecycle.tier}.
  */
 package ninebark.lifecycle.archive;

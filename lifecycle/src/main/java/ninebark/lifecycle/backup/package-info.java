@@ -4,10 +4,16 @@
  * RestoreDecision}.
  *
  * <ul>
- *   <li>{@code BackupWriter} adds restore points, and {@code BackupStatus} says when the backup is
+ *   <li>{@code Backup} has the interval of restore points and the default retention. {@code
+ *       BackupWriter} adds the restore points, and {@code BackupStatus} says when the backup is
  *       late.
- *   <li>{@code BackupCheck} verifies the archive, {@code Pruning} deletes what has passed the
- *       retention, and {@code LockUpkeep} extends the locks at the provider.
+ *   <li>{@code BackupCheck} verifies the archive and has the interval of checks. {@code
+ *       ContentCheck} chooses the data that a check reads.
+ *   <li>{@code KeptManifests} decides which restore points are kept, from {@code BackupPlan.keep}.
+ *       {@code PruningDecision} only decides whether anything may be deleted, and {@code Pruning}
+ *       deletes.
+ *   <li>{@code BackupPlan} says how long the locks at the provider last, and {@code LockExtension}
+ *       when they are extended. {@code LockUpkeep} keeps a slow check from delaying that.
  *   <li>{@code StoreRecovery} recovers a whole store, and {@code Rehearsals} tries a restore in a
  *       temporary one.
  * </ul>

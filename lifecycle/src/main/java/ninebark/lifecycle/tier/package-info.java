@@ -5,5 +5,9 @@
  *
  * <p>Start at {@link ninebark.lifecycle.tier.TierWorker} for offloading, and at {@link
  * ninebark.lifecycle.tier.Tiers} for reading.
+ *
+ * <p>{@code TierFolder} gives the check of {@code lifecycle.backup} the times before which no pack
+ * is deleted: the tier's minimum age and {@code TierWorker.DELETION_DELAY}. {@code TierStatus} says
+ * when a tier is late, and {@code TierReader} has the timeout of reads.
  */
 package ninebark.lifecycle.tier;

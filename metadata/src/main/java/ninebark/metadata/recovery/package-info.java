@@ -4,5 +4,8 @@
  *
  * <p>It requires that no replica and no gateway runs. Start at {@link
  * ninebark.metadata.recovery.IndexRecovery}.
+ *
+ * <p>{@code ReplayRule} decides which contents on the disks are newer than the snapshot, and {@code
+ * CommandReplay} replays them.
  */
 package ninebark.metadata.recovery;

@@ -17,5 +17,7 @@
  *       the change feeds, and {@code LedgerUpdate} keeps the indexes for background work.
  *   <li>{@code PartitionState} applies splits, and decides which keys belong here.
  * </ul>
+ *
+ * <p>{@code WorkBudget} in {@code metadata.rows} limits the work of one log entry or query.
  */
 package ninebark.metadata.state;

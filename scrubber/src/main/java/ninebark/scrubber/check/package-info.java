@@ -6,6 +6,8 @@
  * that their redundancy counts again after a disk was replaced.
  *
  * <p>So the check finds both missing shards, which it passes to repair, and orphans: stripes that
- * no object references, which it erases when they are old enough.
+ * no object references, which it erases once they are behind the GC watermark. Their minimum age is
+ * set in {@code lifecycle.garbage}, and the interval of the check by {@code ScrubConfig} in {@code
+ * scrubber.scrub}.
  */
 package ninebark.scrubber.check;

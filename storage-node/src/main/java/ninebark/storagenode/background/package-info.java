@@ -3,5 +3,7 @@
  *
  * <p>Start at {@code BackgroundLoop}, which repeats the rounds of every {@code Worker} and retries
  * a failed one. The workers themselves lie in the modules of their subjects.
+ *
+ * <p>{@code Backlog} decides how much less a worker yields as its work gets late.
  */
 package ninebark.storagenode.background;

@@ -9,7 +9,8 @@
  *   <li>{@code GroupBuilder} spreads a new group over AZs, machines and drives.
  *   <li>{@code WriteSafety} decides how many shards a write needs before it is acknowledged.
  *   <li>{@code HandoffDisks} stand in for offline disks, and {@code FailedDisks} replaces those
- *       that stay away.
+ *       that stay away for longer than the grace time, which {@code RepairConfig} in {@code
+ *       scrubber.repair} sets.
  *   <li>{@code MovePlanner} and {@code StripeBalancing} choose what moves when disks are added,
  *       drained or unevenly full.
  *   <li>{@code ClusterMapChange} refuses a cluster map that would survive less.

@@ -4,6 +4,8 @@
  * code would lie. Pure: it knows neither the index nor the configuration file.
  *
  * <p>Start at {@link ninebark.storagenode.planner.StorePlanner}. {@link
- * ninebark.storagenode.planner.SchemeChoice} has the codes that are tried, and their order.
+ * ninebark.storagenode.planner.SchemeChoice} makes the choice: it has the codes that are tried, and
+ * their order. {@code UnequalDrives} chooses for drives of different sizes, and {@code
+ * DurabilityConfig} has the goal and the assumptions.
  */
 package ninebark.storagenode.planner;

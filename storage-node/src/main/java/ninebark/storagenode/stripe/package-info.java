@@ -7,10 +7,11 @@
  *
  * <ul>
  *   <li>Writing: {@code ExtentWriter} cuts an object into stripes, or fills an {@code UploadPack}
- *       if it is large. {@code StripePlacement} chooses the placement group, and {@code
- *       StripeWrite} compresses ({@code Compressor}), encrypts, encodes and retries.
- *   <li>Reading: {@code ExtentReader} prefetches, {@code RangeFetch} decides when a slow shard is
- *       reconstructed instead of awaited, and {@code StripeCache} caches downloads.
+ *       if it is large. {@code UploadPackPlan} chooses the size of that pack. {@code
+ *       StripePlacement} chooses the placement group, and {@code StripeWrite} compresses ({@code
+ *       Compressor}), encrypts, encodes and retries.
+ *   <li>Reading: {@code ExtentReader} prefetches, {@code RangeFetch} reconstructs a slow shard
+ *       after the wait that {@code DiskHealth} sets, and {@code StripeCache} caches downloads.
  *   <li>Load: {@code DiskHealth} and {@code Outliers} decide which slow drives and machines a
  *       gateway avoids. {@code Congestion} decides when the whole store is overloaded, so that
  *       uploads are refused with SlowDown. {@code StripeConfig} limits the memory.

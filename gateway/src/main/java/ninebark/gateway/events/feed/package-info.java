@@ -3,8 +3,8 @@
  * consumer has received them.
  *
  * <p>Notifications and replication both use this package. Start at {@code ChangeSender}. {@code
- * Delivery} retries after a failure, {@code SendingWindow} keeps the changes of one key in order,
- * and {@code Resync} takes over if the feed has dropped changes. How many changes the index keeps
- * is decided by {@code ChangeRows} in {@code metadata.state}.
+ * Delivery} retries after a failure, {@code SendingWindow} keeps the changes of one key in order
+ * and sets the delay of retries, and {@code Resync} takes over if the feed has dropped changes. How
+ * many changes the index keeps is decided by {@code ChangeRows} in {@code metadata.state}.
  */
 package ninebark.gateway.events.feed;

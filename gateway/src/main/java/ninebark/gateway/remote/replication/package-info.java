@@ -5,8 +5,10 @@
  * <ul>
  *   <li>{@code VersionSender} sends the bytes of a version, and {@code CatchUp} slows a backlog
  *       down while clients are busy.
- *   <li>{@code SiteVerifier} decides when the sites are compared, {@code RangeRepair} repairs what
- *       differs, and {@code SiteStatus} reports it.
+ *   <li>{@code ReplicationScope} decides which versions a target must have.
+ *   <li>{@code Verification} decides when the next comparison of a bucket is due, {@code
+ *       SiteVerifier} runs it, {@code RangeRepair} repairs what differs, and {@code SiteStatus}
+ *       reports it.
  *   <li>{@code SettingsReplication} and {@code IdentityReplication} send the settings of buckets,
  *       and the users.
  * </ul>

@@ -5,7 +5,8 @@
  * <p>Start at {@link ninebark.gateway.s3.backend.Backend}.
  *
  * <p>{@code Limits} has the largest upload, the size of pages and metadata, and the size up to
- * which an object is stored in the index. {@code BodyWriter} stores a body, and refuses it while
- * {@code storagenode.stripe} reports an overload. {@code ContentReader} reads it again.
+ * which an object is stored in the index, which comes from {@code ShortBody} in {@code
+ * storagenode}. {@code BodyWriter} stores a body, and refuses it while {@code storagenode.stripe}
+ * reports an overload. {@code ContentReader} reads it again.
  */
 package ninebark.gateway.s3.backend;

@@ -4,7 +4,8 @@
  * <p>Start at {@link ninebark.gateway.services.iam.IamApi}.
  *
  * <p>{@code SessionActions} issues temporary credentials and limits their duration, {@code
- * IdentityActions} manages users, groups and roles, and {@code RequiredAccess} says which right
- * each call needs. The identities themselves are kept in {@code gateway.access.identities}.
+ * IdentityActions} manages users, groups and roles and bounds the duration that a role may allow,
+ * and {@code RequiredAccess} says which right each call needs. The identities themselves are kept
+ * in {@code gateway.access.identities}.
  */
 package ninebark.gateway.services.iam;

@@ -3,6 +3,9 @@
  * and retries. Start at {@link ninebark.metadata.raft.client.RemoteIndex}. A process with a replica
  * of its own uses the same batchers and checks.
  *
+ * <p>{@code IndexLimits} in {@code metadata.raft} has the size of the queue and the timeout of a
+ * request. {@code BackgroundShare} limits the part of the queue that background work takes.
+ *
  * <p>Two checks precede each command. {@code FreeSpaceGuard} refuses it if the drives of the index
  * are nearly full. {@code FeatureLevelGate} refuses it if it is too new during an upgrade, and
  * decides when an upgrade finishes by itself.

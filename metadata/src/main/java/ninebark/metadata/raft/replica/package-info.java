@@ -10,7 +10,9 @@
  * has decided. {@code RecoveredReplica} and {@code SurvivingReplica} prepare the first replica
  * after a recovery.
  *
- * <p>The election timeouts, and the rule for when rows are flushed and the log is shortened, are in
- * {@code RaftReplica}.
+ * <p>{@code RaftReplica} has the usual election timeouts, which {@code ElectionTimeouts} in {@code
+ * metadata.ratis} lengthens while there is no leader. It also decides when rows are flushed and the
+ * log is shortened, by its own thresholds and those of {@code IndexLimits} in {@code
+ * metadata.raft}.
  */
 package ninebark.metadata.raft.replica;
