@@ -8,9 +8,13 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import ninebark.erasure.checksum.Crc;
+import ninebark.storagenode.stripe.StripeDecoder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -165,5 +169,28 @@ class DataCipherTest {
     assertThat(EncryptedLength.of(4 << 20)).isEqualTo((4 << 20) + 64 * 16);
     assertThat(EncryptedLength.plain(EncryptedLength.of(BLOCK))).isEqualTo(BLOCK);
     assertThat(EncryptedLength.plain(EncryptedLength.of(BLOCK + 1))).isEqualTo(BLOCK + 1);
+  }
+
+  @Test
+  void a_short_body_is_read_as_a_stripe_also_after_the_root_key_was_rotated() throws Exception {
+    var keys = RootKeys.of(new byte[RootKeys.KEY_BYTES]);
+    var ofClient = new DataCipher(keys).with(new byte[] {1});
+    var plain = new byte[ShortBody.MAX_BYTES];
+    Arrays.fill(plain, (byte) 7);
+    // One random id in 8,000 looks like a date.
+    var old =
+        Stream.generate(() -> new ShortBody(ofClient.encrypt(plain)))
+            .filter(body -> body.encrypted()[1] != 0)
+            .findFirst()
+            .orElseThrow();
+    keys.add(RootKeys.Version.random());
+
+    for (var body : List.of(old, new ShortBody(ofClient.encrypt(plain)))) {
+      assertThat(StripeDecoder.decode(ofClient, body.form(), body.storedBytes())).isEqualTo(plain);
+    }
+
+    assertThat(keys.versions().getFirst().probablyEncrypted(System.currentTimeMillis()))
+        .as("a random id makes no new stripe try the old key first")
+        .isFalse();
   }
 }

@@ -170,4 +170,25 @@ class ContentAssemblerTest {
         .extracting(extent -> extent.stripe().createdMillis())
         .containsExactly(3L, 4L);
   }
+
+  @Test
+  void a_body_from_the_index_counts_as_old_and_is_ignored_if_it_has_no_owner() {
+    var pack = new Extent(new StripeId(1_000, 1), new GroupId(1), 20_000, 30_000);
+    var body =
+        new Extent(new StripeId(1L << 55, 1L << 40), pack.group(), 5_000, 1)
+            .packedInto(pack, 0, 10_000);
+    var owner = new StripeOwner(1, "key", 1, 0, RecoveryRecord.of(new byte[1]));
+
+    var found =
+        ContentAssembler.find(
+            List.of(
+                new Stripe(body, owner, Set.of(0)),
+                new Stripe(body, StripeOwner.ofPack(0), Set.of(0))),
+            _ -> true);
+
+    assertThat(found.incomplete()).isEmpty();
+    assertThat(found.complete())
+        .singleElement()
+        .matches(content -> content.createdMillis() == 0 && content.uploadedMillis() == 0);
+  }
 }
