@@ -4,7 +4,8 @@
  *
  * <ul>
  *   <li>{@code admin} has the other commands with their admin endpoints. The warnings of {@code
- *       ninebark status} and their thresholds are in {@code admin.status}.
+ *       ninebark status} and their thresholds are in {@code Findings} and {@code NodeFindings} in
+ *       {@code admin.status}.
  *   <li>{@code membership} decides how machines join and leave a cluster, and which of them vote in
  *       the index.
  *   <li>{@code process} builds, starts and stops the parts of a process, and formats its log.

@@ -25,6 +25,7 @@
  *
  * <p>A request is refused as too much for several reasons: by {@code RateLimiter} in {@code
  * access}, for lack of memory or connections in {@code http}, or because the drives are overloaded,
- * which {@code Congestion} in {@code storagenode.stripe} decides.
+ * which {@code Congestion} in {@code storagenode.stripe} decides. {@code Responses} sets
+ * Retry-After.
  */
 package ninebark.gateway;

@@ -13,11 +13,11 @@
  *   <li>{@code raft} replicates the index, routes requests between its partitions, and finishes
  *       upgrades. {@code ratis} corrects the library below it.
  *   <li>{@code partition} decides when the index is split or merged, by the {@code SplitLimits} of
- *       this package.
+ *       this package, where {@code PartitionPlacement} has the number of replicas.
  *   <li>{@code mirror} and {@code snapshot} keep further copies on the data disks, and {@code
  *       recovery} rebuilds a lost index.
- *   <li>{@code time} protects against wrong clocks by the rules of {@code StoreTime}, and {@code
- *       lease} elects the process that does the background work.
+ *   <li>{@code time} protects against wrong clocks by the rules of {@code StoreTime} and {@code
+ *       ClusterClock}, and {@code lease} elects the process that does the background work.
  *   <li>{@code pack} moves extents into packs, and {@code quota} measures the use of quotas.
  * </ul>
  */

@@ -3,7 +3,8 @@
  * nodes. The module knows nothing of buckets, keys or S3 beyond the {@link
  * ninebark.storagenode.StripeOwner} that it stores with a shard. This package has its interfaces
  * and values, the cluster map ({@code ClusterMap}), and the encryption of data ({@code
- * DataCipher}). Start at {@link ninebark.storagenode.Stripes}.
+ * DataCipher}). {@code DiskStatus} decides when a disk is nearly full. Start at {@link
+ * ninebark.storagenode.Stripes}.
  *
  * <ul>
  *   <li>{@code stripe} writes and reads across many disks: compression, packs, the read cache,

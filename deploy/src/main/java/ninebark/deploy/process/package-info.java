@@ -9,7 +9,9 @@
  *       them. A member without a gateway is a {@code BackendProcess}.
  *   <li>{@code ServerLoop} starts the store again inside its process, {@code StopSignal} sets the
  *       exit code, and {@code StartupText} is what a start prints.
- *   <li>{@code Readiness} answers load balancers, and {@code ServiceManager} reports to systemd.
+ *   <li>{@code Readiness} answers load balancers and has their notice before a stop. {@code
+ *       ReadProbe} and {@code WatchedIndex} have the times after which reads and the index count as
+ *       stalled. {@code ServiceManager} reports to systemd.
  *   <li>{@code JsonLines} and {@code BatchAppender} write the log.
  *   <li>{@code SecretFiles} repairs the files with keys, and their shares on the drives.
  * </ul>

@@ -5,7 +5,7 @@
  *
  * <ul>
  *   <li>{@code sigv4} and {@code sigv2} verify signatures, with the allowed clock skew and the
- *       lifetime of presigned URLs.
+ *       lifetime of presigned URLs in {@code SignatureVerifier}.
  *   <li>{@code identities} keeps users, roles, access keys, sessions and MFA devices.
  *   <li>{@code federation} verifies logins by OpenID Connect and LDAP.
  *   <li>{@code policy} parses and evaluates a policy.

@@ -9,7 +9,9 @@
  * ninebark.gateway.http.HttpService}.
  *
  * <p>{@code HttpConfig} has the timeouts and the limit of connections, and {@code ClientMemory}
- * evicts slow clients when memory is short. {@code ServerCertificates} provides the certificates
- * for HTTPS, and {@code TrustedProxies} finds the address of a client behind a proxy.
+ * evicts slow clients when memory is short. {@code HttpServer} has the minimum transfer rate and
+ * chooses the idle connections to close. {@code Connection} limits the size of headers, and {@code
+ * RequestHead} their number. {@code ServerCertificates} provides the certificates for HTTPS, and
+ * {@code TrustedProxies} finds the address of a client behind a proxy.
  */
 package ninebark.gateway.http;

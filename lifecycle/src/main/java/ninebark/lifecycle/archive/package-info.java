@@ -6,7 +6,9 @@
  * which manifests may be trusted. {@code RestorePointSearch} chooses the one to restore.
  *
  * <p>{@code ChangedKeys} decides when all keys are scanned, and {@code WriterLimits} and {@code
- * PackWriter} have the sizes. When a round runs and which restore points are kept is decided in
- * {@code lifecycle.backup} and {@code lifecycle.tier}.
+ * PackWriter} have the sizes. {@code CatalogRuns} limits the runs of a catalog, {@code
+ * ManifestWriter} sets how often a full run is written, and {@code ManifestChain} how often an idle
+ * store writes a manifest. When a round runs and which restore points are kept is decided in {@code
+ * lifecycle.backup} and {@code lifecycle.tier}.
  */
 package ninebark.lifecycle.archive;

@@ -7,7 +7,7 @@ import ninebark.metadata.BucketId;
 
 /**
  * The restore point that supplies the users and settings of a recovery: that of the backup, or that
- * of the newest tier if there is no backup.
+ * of the newest tier if there is no backup. {@link StoreRecovery} chooses it.
  */
 record PrimaryArchive(Manifest manifest, StoreSettings settings, boolean isBackup) {
   /** Returns true if the restore point has the bucket, even if its settings are damaged. */

@@ -14,8 +14,8 @@
  *       deletes.
  *   <li>{@code BackupPlan} says how long the locks at the provider last, and {@code LockExtension}
  *       when they are extended. {@code LockUpkeep} keeps a slow check from delaying that.
- *   <li>{@code StoreRecovery} recovers a whole store, and {@code Rehearsals} tries a restore in a
- *       temporary one.
+ *   <li>{@code StoreRecovery} recovers a whole store, and chooses the archive that supplies the
+ *       users and settings. {@code Rehearsals} tries a restore in a temporary one.
  * </ul>
  */
 package ninebark.lifecycle.backup;

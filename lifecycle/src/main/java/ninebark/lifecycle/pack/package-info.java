@@ -6,6 +6,9 @@
  * <p>This package decides what is packed, and when. {@link ninebark.metadata.pack} moves the
  * extents in the index, and {@link ninebark.storagenode.Packs} writes the bytes.
  *
- * <p>{@code CompactionPlan} has the share of deleted data at which a pack is rewritten.
+ * <p>{@code CompactionPlan} has the share of deleted data at which a pack is rewritten. {@code
+ * Ledger} in {@code metadata} has its lower bound and ranks the packs. {@code ReencodingWorker} has
+ * the age of data and the frequency of runs, {@code ReencodingBatch} the size of a batch, and
+ * {@code PackCompactor} the pause between searches.
  */
 package ninebark.lifecycle.pack;

@@ -5,8 +5,8 @@
  *
  * <p>Start at {@link ninebark.lifecycle.rules.LifecycleWorker}.
  *
- * <p>{@code LifecycleConfig} has the rates of actions and copies. {@code TransitionWorker} moves
- * versions to another storage class, and {@code AbandonedUploads} finds and aborts the multipart
- * uploads that clients have left.
+ * <p>{@code LifecycleConfig} has the rates of actions and copies, and the interval of the worker.
+ * {@code TransitionWorker} moves versions to another storage class and limits how many move at
+ * once, and {@code AbandonedUploads} finds and aborts the multipart uploads that clients have left.
  */
 package ninebark.lifecycle.rules;

@@ -8,6 +8,7 @@
  *
  * <p>{@code TierFolder} gives the check of {@code lifecycle.backup} the times before which no pack
  * is deleted: the tier's minimum age and {@code TierWorker.DELETION_DELAY}. {@code TierStatus} says
- * when a tier is late, and {@code TierReader} has the timeout of reads.
+ * when a tier is late, and {@code TierReader} has the timeout of reads. {@code TierCommands} limits
+ * the number of tiers, and {@code Offload} the size of a batch.
  */
 package ninebark.lifecycle.tier;

@@ -4,7 +4,9 @@
  * module executes the actions.
  *
  * <p>{@link ninebark.metadata.lifecycle.TieringEvaluator} evaluates the tiers of
- * INTELLIGENT_TIERING by access.
+ * INTELLIGENT_TIERING by access, with the thresholds of {@code TieringConfig}. {@code
+ * TransitionSchedule} chooses among transitions, by the ranks of {@code ClassOrder}, and {@code
+ * LifecycleEvaluator} has their minimum size.
  *
  * <p>Start at {@link ninebark.metadata.lifecycle.LifecycleEvaluator}.
  */

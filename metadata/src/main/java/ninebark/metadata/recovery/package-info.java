@@ -6,6 +6,7 @@
  * ninebark.metadata.recovery.IndexRecovery}.
  *
  * <p>{@code ReplayRule} decides which contents on the disks are newer than the snapshot, and {@code
- * CommandReplay} replays them.
+ * CommandReplay} replays them. {@code ContentAssembler} chooses the stripes that form a content,
+ * and {@code StripeRelocation} the disks of their groups.
  */
 package ninebark.metadata.recovery;

@@ -3,5 +3,9 @@
  * it.
  *
  * <p>Knows rows but not their meaning. Start at {@link ninebark.metadata.rocks.RocksRowStore}.
+ *
+ * <p>{@code RocksRowStore} has the options of RocksDB. {@code BlobFiles} decides when garbage is
+ * worth a compaction, {@code TableFiles} when it is worth a new copy of the rows, and {@code
+ * DeferredChanges} when a writer must wait.
  */
 package ninebark.metadata.rocks;

@@ -6,9 +6,9 @@
  *
  * <ul>
  *   <li>{@code KeyspaceState} applies the commands on objects and multipart uploads, with the
- *       minimum size of a part, and enforces quotas. {@code VersionStack} has the rules of
- *       versioning, {@code Locks} those of Object Lock, and {@code PreconditionCheck} those of
- *       conditional writes.
+ *       minimum size of a part (which the gateway's {@code CompleteMultipartUpload} repeats), and
+ *       enforces quotas. {@code VersionStack} has the rules of versioning, {@code Locks} those of
+ *       Object Lock, and {@code PreconditionCheck} those of conditional writes.
  *   <li>{@code RootState} applies the commands on buckets and the cluster map, and limits the
  *       buckets of an account.
  *   <li>{@code QueryEvaluator} answers queries. {@code ObjectWalk} and {@code VersionWalk} produce

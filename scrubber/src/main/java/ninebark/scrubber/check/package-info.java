@@ -8,6 +8,7 @@
  * <p>So the check finds both missing shards, which it passes to repair, and orphans: stripes that
  * no object references, which it erases once they are behind the GC watermark. Their minimum age is
  * set in {@code lifecycle.garbage}, and the interval of the check by {@code ScrubConfig} in {@code
- * scrubber.scrub}.
+ * scrubber.scrub}. {@code ConsistencyChecker} has the share of time that the check takes, and
+ * {@code RedundancyVerifier} chooses the group that is verified next.
  */
 package ninebark.scrubber.check;

@@ -23,11 +23,11 @@ import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.placement.ShardVerification;
 
 /**
- * Decides which repair begins when. It uses no thread, clock or disk.
+ * Decides when the queued repairs may begin. It uses no thread, clock or disk.
  *
- * <p>Stripes are ordered by remaining redundancy, then by the age of the loss. A stripe that can
- * lose no more shard waits only for overloaded disks. One that can lose one more gets a share of
- * the disks' time. One that can lose two or more also waits while the network seems to fail.
+ * <p>{@link RepairQueue} orders the stripes. A stripe that can lose no more shard waits only for
+ * overloaded disks. One that can lose one more gets a share of the disks' time. One that can lose
+ * two or more also waits while the network seems to fail.
  *
  * <p>A stripe has one repair, whatever it has lost, and a disk serves a limited number of repairs.
  * A repair that takes too long is restarted without the disks that it waits for. It still counts

@@ -4,7 +4,8 @@
  *
  * <p>Start at {@link ninebark.scrubber.scrub.ScrubScheduler}.
  *
- * <p>{@code ScrubConfig} has the intervals, {@code ScrubRate} the speed, and {@code ParityCheck}
- * compares the shards of a stripe with each other.
+ * <p>{@code ScrubConfig} has the intervals, the limits while clients are busy, and the share of
+ * stripes whose shards {@code ParityCheck} compares with each other. {@code ScrubRate} calculates
+ * the speed, and {@code DiskScrub} has the size of a batch.
  */
 package ninebark.scrubber.scrub;

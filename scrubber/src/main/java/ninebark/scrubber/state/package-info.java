@@ -4,6 +4,7 @@
  *
  * <p>{@link ninebark.scrubber.state.FailureHistory} feeds the nines, and {@link
  * ninebark.scrubber.state.PendingDamage} keeps repairs from being forgotten. The packages {@code
- * scrub} and {@code check} save their own progress.
+ * scrub} and {@code check} save their own progress. {@code PendingDamage} also chooses which
+ * stripes a report lists, and how many.
  */
 package ninebark.scrubber.state;

@@ -6,6 +6,8 @@
  * <p>Start at {@link ninebark.storagenode.planner.StorePlanner}. {@link
  * ninebark.storagenode.planner.SchemeChoice} makes the choice: it has the codes that are tried, and
  * their order. {@code UnequalDrives} chooses for drives of different sizes, and {@code
- * DurabilityConfig} has the goal and the assumptions.
+ * DurabilityConfig} has the goal and the assumptions. {@code DeviceClasses} chooses between flash
+ * and hard disks, {@code StorageClassConfig} limits the width of a code, and {@code RebuildRate}
+ * has the assumed speed of a rebuild.
  */
 package ninebark.storagenode.planner;

@@ -11,8 +11,10 @@
  *   <li>{@code ContainerLog} appends and syncs, and {@code DiskReader} reads and verifies.
  *   <li>{@code ShardStoreConfig} and {@code Headroom} have the size of containers, and the free
  *       space at which a disk refuses writes.
- *   <li>{@code Compaction} frees the space of erased shards, as eagerly as {@code
- *       CompactionUrgency} says.
+ *   <li>{@code Compaction} frees the space of erased shards, in the order of {@code
+ *       ContainerTable}. {@code CompactionUrgency} has the usual threshold of live bytes, and
+ *       {@code DiskStatus} in {@code storagenode} that for a disk that is nearly full or has too
+ *       much garbage.
  *   <li>{@code DeviceMonitor} and {@code LocalDisk} decide when a drive is reported as slow,
  *       stalled or offline. Which drives a gateway avoids is decided in {@code storagenode.stripe},
  *       and when a disk is given up in {@code scrubber.failover}.

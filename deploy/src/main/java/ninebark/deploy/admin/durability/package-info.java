@@ -5,7 +5,8 @@
  *
  * <p>Start at {@link ninebark.deploy.admin.durability.DurabilityCommand}.
  *
- * <p>{@code LiveClaims} calculates the nines of a running store, {@code DurabilityMonitor} warns
- * when a storage class misses its goal, and {@code GoalAdvice} finds the cheapest remedy.
+ * <p>{@code LiveClaims} calculates the nines of a running store and has the assumed rate of lost
+ * AZs, {@code Rebuilds} estimates the time of a rebuild, {@code DurabilityMonitor} warns when a
+ * storage class misses its goal, and {@code GoalAdvice} finds the cheapest remedy.
  */
 package ninebark.deploy.admin.durability;

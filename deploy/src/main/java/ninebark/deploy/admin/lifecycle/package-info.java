@@ -3,6 +3,6 @@
  * lifecycle module applies them, and operators inspect them.
  *
  * <p>The commands about storage classes and their costs, re-encoding and abandoned uploads are here
- * too.
+ * too. {@code ClassUsage} decides when totals are used instead of reading the versions.
  */
 package ninebark.deploy.admin.lifecycle;

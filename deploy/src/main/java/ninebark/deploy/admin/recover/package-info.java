@@ -3,6 +3,6 @@
  * each restore, and what the commands print.
  *
  * <p>The index itself is rebuilt in {@code metadata.recovery}, and a backup is restored in {@code
- * lifecycle.backup}.
+ * lifecycle.backup}, where {@code StoreRecovery} chooses the order of the archives.
  */
 package ninebark.deploy.admin.recover;

@@ -5,6 +5,7 @@
  * <p>Start at {@link ninebark.deploy.setup.plan.ClusterPlan}.
  *
  * <p>{@code DataFolder} has the layout of the data folder, {@code ListedDisks} decides which
- * folders become disks, and {@code IndexDrives} chooses the drive for the index.
+ * folders become disks, and {@code IndexDrives} chooses the drive for the index. {@code
+ * DiskFolders} chooses among several data folders that it finds on the disks.
  */
 package ninebark.deploy.setup.plan;

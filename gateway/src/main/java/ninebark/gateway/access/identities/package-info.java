@@ -6,8 +6,9 @@
  * needed to authenticate a request.
  *
  * <p>{@code BuiltInPolicies} are the policies that every store has, and {@code MfaCheck} checks
- * one-time codes. {@code SecretBox} encrypts the stored secrets, and {@code RootKeyRotation}
- * encrypts them under a new root key. The API that changes identities, with its limits, is in
- * {@code gateway.services.iam}.
+ * one-time codes and delays further attempts. {@code ConsoleSessions} has the lifetime of a login
+ * to the console, and {@code Session} the longest of any session. {@code SecretBox} encrypts the
+ * stored secrets, and {@code RootKeyRotation} encrypts them under a new root key. The API that
+ * changes identities, with its limits, is in {@code gateway.services.iam}.
  */
 package ninebark.gateway.access.identities;

@@ -5,6 +5,6 @@
  *
  * <p>Start at {@link ninebark.gateway.access.policy.Policy}. {@code ConditionCompiler} and {@code
  * Comparison} have the operators of conditions. The condition keys of S3 get their values in {@code
- * gateway.s3.condition}.
+ * gateway.s3.condition}. {@code Policy} limits the size of a policy.
  */
 package ninebark.gateway.access.policy;

@@ -4,7 +4,8 @@
  * operations.
  *
  * <p>Start at {@link ninebark.gateway.access.sigv4.SignatureVerifier} and {@link
- * ninebark.gateway.access.sigv4.Signer}.
+ * ninebark.gateway.access.sigv4.Signer}. {@code SignatureVerifier} has the allowed clock skew and
+ * the longest lifetime of a presigned URL.
  *
  * @see <a
  *     href="https://docs.aws.amazon.com/AmazonS3/latest/API/sig-v4-authenticating-requests.html">Authenticating

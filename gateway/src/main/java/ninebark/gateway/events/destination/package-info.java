@@ -5,5 +5,8 @@
  * <p>To add a kind: a class that implements {@link
  * ninebark.gateway.events.destination.DestinationClient}, and its line in {@link
  * ninebark.gateway.events.destination.DestinationKind}.
+ *
+ * <p>{@code AmqpQueue}, {@code MqttTopic}, {@code NatsSubject} and {@code RedisStream} each have
+ * their own timeout, and {@code DestinationConfig} has that of HTTP.
  */
 package ninebark.gateway.events.destination;

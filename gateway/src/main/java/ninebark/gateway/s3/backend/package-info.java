@@ -6,7 +6,8 @@
  *
  * <p>{@code Limits} has the largest upload, the size of pages and metadata, and the size up to
  * which an object is stored in the index, which comes from {@code ShortBody} in {@code
- * storagenode}. {@code BodyWriter} stores a body, and refuses it while {@code storagenode.stripe}
- * reports an overload. {@code ContentReader} reads it again.
+ * storagenode}. {@code BodyWriter} stores a body, and refuses it while {@code StripeStore} in
+ * {@code storagenode.stripe} reports an overload. {@code ContentReader} reads it again. {@code
+ * QuotaCheck} has the size from which a quota is checked before the body is read.
  */
 package ninebark.gateway.s3.backend;

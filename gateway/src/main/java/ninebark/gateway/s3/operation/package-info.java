@@ -4,7 +4,8 @@
  * share a class. What several operations need is in {@code gateway.s3.parameter} and {@code
  * gateway.s3.backend}.
  *
- * <p>Start at {@link ninebark.gateway.s3.operation.PutObject}.
+ * <p>Start at {@link ninebark.gateway.s3.operation.PutObject}. A limit of one operation is in its
+ * class, and the shared ones are in {@code Limits} in {@code gateway.s3.backend}.
  *
  * <p>To add an operation:
  *

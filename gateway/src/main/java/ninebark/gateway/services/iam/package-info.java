@@ -7,5 +7,9 @@
  * IdentityActions} manages users, groups and roles and bounds the duration that a role may allow,
  * and {@code RequiredAccess} says which right each call needs. The identities themselves are kept
  * in {@code gateway.access.identities}.
+ *
+ * <p>{@code IdentityActions} also limits the keys and policies of an identity, {@code
+ * PolicyActions} the size and versions of a managed policy, and {@code MemberActions} the number of
+ * accounts.
  */
 package ninebark.gateway.services.iam;

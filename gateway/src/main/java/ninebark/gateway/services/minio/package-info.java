@@ -6,6 +6,7 @@
  * of IAM and of the index.
  *
  * <p>MinIO's environment variables are in {@code deploy.setup.minio}, and its deviations from S3 in
- * {@code MinioCompatibility} and {@code MinioSpelling}.
+ * {@code MinioCompatibility} and {@code MinioSpelling}. {@code MinioApi} limits the size of
+ * requests, and {@code MinioArchive} that of archives.
  */
 package ninebark.gateway.services.minio;

@@ -6,6 +6,7 @@
  *
  * <p>{@code CommitFile} and {@code DrivePositions} store the evidence, {@code ReplicaResync} fills
  * a replica again from the others, and {@code KeptReplicas} preserves writes that the rest of the
- * index has lost.
+ * index has lost. {@code VoteFloor} sets the log that a candidate needs for the vote of such a
+ * replica.
  */
 package ninebark.metadata.raft.revert;

@@ -5,6 +5,7 @@
  *
  * <p>The other classes serve requests that span partitions: listings ({@code FullPages}, {@code
  * MergedPage}), renames ({@code ObjectTransfers}) and quotas ({@code QuotaRounds}). When to split
- * or merge is decided in {@link ninebark.metadata.partition}.
+ * or merge is decided in {@link ninebark.metadata.partition}. {@code PartitionedIndex} has the
+ * interval at which the map of partitions is refreshed.
  */
 package ninebark.metadata.raft.routing;
