@@ -8,5 +8,7 @@
  *
  * <p>{@code ConsoleLogin} and {@code ProviderLogin} log a person in, and {@code FailedLogins}
  * limits the attempts.
+ *
+ * <p>{@code ConsoleSessions} in {@code gateway.access.identities} has the lifetime of a login.
  */
 package ninebark.gateway.services.console;
