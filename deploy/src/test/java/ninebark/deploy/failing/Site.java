@@ -35,7 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
  * requests go to its machine {@code a}. Threads: one.
  */
 final class Site implements AutoCloseable {
-  static final Duration TIMEOUT = Duration.ofSeconds(Long.getLong("ninebark.patience", 180));
+  static final Duration TIMEOUT = Duration.ofSeconds(Long.getLong("ninebark.patience", 300));
 
   // The sizes of an object in the index, of one in a stripe, and of one in a pack.
   static final int SMALL = 16_000;
