@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.jar.JarFile;
+import java.util.jar.JarOutputStream;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.deploy.fixture.ClientTools;
@@ -84,6 +86,20 @@ class CodecHarnessIT {
       Files.createSymbolicLink(folder.resolve(name), ROOT.resolve(name));
     }
     Files.createSymbolicLink(folder.resolve("ninebark"), ROOT.resolve("deploy/package/ninebark"));
+    writeReferringJar(folder.resolve("ninebark.jar"));
+  }
+
+  /**
+   * Writes a jar that only refers to the packaged one. Each run reports the digest of its jar,
+   * which would take longer than the short measurements here. {@code PackageIT} checks that digest.
+   */
+  private static void writeReferringJar(Path jar) throws Exception {
+    var packaged = ROOT.resolve("deploy/target/ninebark.jar");
+    try (var original = new JarFile(packaged.toFile())) {
+      var manifest = original.getManifest();
+      manifest.getMainAttributes().putValue("Class-Path", packaged.toUri().toString());
+      new JarOutputStream(Files.newOutputStream(jar), manifest).close();
+    }
   }
 
   private String shell(String script) throws Exception {
@@ -91,7 +107,7 @@ class CodecHarnessIT {
     var tools = System.getProperty("java.home") + "/bin";
     shell.environment().merge("PATH", tools, (path, first) -> first + ":" + path);
     shell.environment().put("NINEBARK_JAVA", tools + "/java");
-    shell.environment().put("NINEBARK_JAR", ROOT.resolve("deploy/target/ninebark.jar").toString());
+    shell.environment().put("NINEBARK_JAR", folder.resolve("ninebark.jar").toString());
     // Speeds are not asserted, so the second compiler would only cost time.
     shell.environment().put("NINEBARK_JAVA_OPTS", "-XX:TieredStopAtLevel=1 @.ci/jvm-options");
     return Program.run(shell, TIMEOUT);
