@@ -884,13 +884,13 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    * replica is only restored if most can be read. A disk with a mirror has stored the set when this
    * returns, unless it fails: without the set, its mirror would look like an older state.
    */
-  private void publishSet(List<Mirror> members) throws IOException {
+  private void publishSet(List<Mirror> included) throws IOException {
     var devices = devices();
     int count = devices.size() + (devices.containsKey(OWN_DEVICE) ? 0 : 1);
-    if (count == 1 && members.isEmpty() && set.equals(MirrorSet.NONE)) {
+    if (count == 1 && included.isEmpty() && set.equals(MirrorSet.NONE)) {
       return;
     }
-    proposed = newest(List.of(set, proposed)).next(count, disksOf(members));
+    proposed = newest(List.of(set, proposed)).next(count, disksOf(included));
     try (var _ = reserve.lendIfShort()) {
       proposed.write(isReplicaDamaged ? damagedSet() : ownSet());
       requireInUse();
@@ -916,8 +916,8 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     }
   }
 
-  private static List<DiskId> disksOf(List<Mirror> members) {
-    return members.stream().map(Mirror::disk).toList();
+  private static List<DiskId> disksOf(List<Mirror> included) {
+    return included.stream().map(Mirror::disk).toList();
   }
 
   /** Repeats the publication of the set, if the last one has failed. */

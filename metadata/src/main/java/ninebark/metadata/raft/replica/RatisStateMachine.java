@@ -250,10 +250,10 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   /** Passes all further entries to the mirrors of a member, whose log ends at this index. */
-  void beginMirrors(Optional<MemberMirrors> ofVoter, long lastIndex) throws IOException {
-    memberMirrors = ofVoter;
-    if (ofVoter.isPresent()) {
-      ofVoter.get().begin(rows, lastIndex);
+  void beginMirrors(Optional<MemberMirrors> ofMember, long lastIndex) throws IOException {
+    memberMirrors = ofMember;
+    if (ofMember.isPresent()) {
+      ofMember.get().begin(rows, lastIndex);
     }
   }
 
