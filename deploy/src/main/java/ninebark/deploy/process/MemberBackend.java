@@ -207,6 +207,7 @@ final class MemberBackend implements StoreBackend {
       try {
         OldIndexCheck.check(index, folder.root());
         time.awaitTime(Deadline.after(ClusterIdentity.START_TIMEOUT));
+        OldIndexCheck.remember(index);
         return;
       } catch (StoreTooOldException refused) {
         throw refused;

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 import ninebark.metadata.StoreTooOldException;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.folder.IndexFolder;
@@ -28,25 +30,41 @@ import org.slf4j.LoggerFactory;
 public final class OldIndexCheck {
   private static final Logger LOG = LoggerFactory.getLogger(OldIndexCheck.class);
   private static final long CACHE_BYTES = 1 << 20;
+  private static final String PASSED = Report.PROGRESS + "ledger-check";
 
   private OldIndexCheck() {}
 
   /**
-   * Checks an open index. After the upgrade to this release, that needs only the root partition.
+   * Checks an open index. After {@link #remember} or the upgrade to this release, that needs only
+   * the root partition.
    *
    * @param folder names the store in the message
    */
   public static void check(Index index, Path folder) throws IOException {
-    var level = new Query.ReadFeatureLevel();
-    if (index.query(level) > Upgrade.OLDEST_LEVEL
-        || index.query(new Query.ReadClusterMap()).isEmpty()) {
+    if (!needsCheck(index)) {
       return;
     }
     // The level is read again, because another process may just have set up a new store.
-    if (index.query(level) < Upgrade.OLDEST_LEVEL
+    if (index.query(new Query.ReadFeatureLevel()) < Upgrade.OLDEST_LEVEL
         || !index.query(new Query.ReadLedgerStatus()).isComplete()) {
       throw new StoreTooOldException(folder);
     }
+  }
+
+  /**
+   * Records that the index has passed the {@link #check}, so that a partition without a majority
+   * keeps no machine from starting. A complete ledger never becomes incomplete again.
+   */
+  public static void remember(Index index) throws IOException {
+    if (needsCheck(index) && index.query(new Query.ReadLedgerStatus()).isComplete()) {
+      Reports.save(index, PASSED, "passed");
+    }
+  }
+
+  private static boolean needsCheck(Index index) throws IOException {
+    return index.query(new Query.ReadFeatureLevel()) <= Upgrade.OLDEST_LEVEL
+        && index.query(new Query.ListReports(PASSED)).isEmpty()
+        && index.query(new Query.ReadClusterMap()).isPresent();
   }
 
   /** Checks the flushed rows of the root partition, if the folder has a replica. */
