@@ -1,27 +1,17 @@
 package ninebark.deploy.fuzz;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.AppenderBase;
 import com.sun.net.httpserver.HttpServer;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.SocketException;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,11 +21,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ninebark.deploy.fixture.StoreProcess;
 import ninebark.deploy.fixture.TestStore;
-import ninebark.erasure.checksum.Sha256;
-import ninebark.gateway.access.sigv4.Signer;
-import ninebark.gateway.http.message.Headers;
-import ninebark.gateway.http.message.QueryParameters;
-import ninebark.gateway.http.message.Target;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -141,7 +126,7 @@ final class FuzzedStore implements AutoCloseable {
 
     /** Sends a request, reads back what it stored, and returns its status; 0 if it was cut off. */
     int run(RequestText request) {
-      int status = status(send(request));
+      int status = RequestText.status(send(request));
       var line = request.head().getFirst();
       if (status / 100 == 2 && line.matches("(PUT|POST|DELETE) /\\{bucket}.*")) {
         var _ = send(new RequestText(line.replaceFirst("\\w+", "GET")));
@@ -232,7 +217,7 @@ final class FuzzedStore implements AutoCloseable {
     private void prepare(String... requests) {
       for (var request : requests) {
         var response = send(new RequestText(request));
-        if (status(response) / 100 != 2) {
+        if (RequestText.status(response) / 100 != 2) {
           throw new IllegalStateException("cannot prepare: " + request + "\n" + response);
         }
       }
@@ -244,70 +229,12 @@ final class FuzzedStore implements AutoCloseable {
               PLACEHOLDER
                   .matcher(template.text())
                   .replaceAll(found -> Matcher.quoteReplacement(value(found.group(1)))));
-      var response = exchange(request);
-      int status = status(response);
+      var response = request.send(store.endpoint().getPort(), Instant.now());
+      int status = RequestText.status(response);
       if (status >= 500 && status != 501) {
         faults.add(request.head().getFirst() + " got " + response);
       }
       return response;
-    }
-  }
-
-  private static int status(String response) {
-    return response.length() < 12 ? 0 : Integer.parseInt(response, 9, 12, 10);
-  }
-
-  private String exchange(RequestText request) {
-    var body = request.body().getBytes(UTF_8);
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), store.endpoint().getPort())) {
-      socket.setSoTimeout(60_000);
-      socket.setTcpNoDelay(true);
-      socket.getOutputStream().write(head(request.head(), body).getBytes(ISO_8859_1));
-      socket.getOutputStream().write(body);
-      return new String(socket.getInputStream().readAllBytes(), UTF_8);
-    } catch (SocketException _) {
-      // The store may close a connection with a malformed head before it has read the rest.
-      return "";
-    } catch (IOException failed) {
-      throw new UncheckedIOException(request.text(), failed);
-    }
-  }
-
-  private static String head(List<String> lines, byte[] body) {
-    var requestLine = lines.getFirst().split(" ", 2);
-    var service = "s3";
-    boolean isSigned = true;
-    var given = Headers.builder().add("host", "127.0.0.1").add("content-md5", md5(body));
-    for (var line : lines.subList(1, lines.size())) {
-      var field = line.split(": ?", 2);
-      switch (field[0]) {
-        case "service" -> service = field[1];
-        case "authorization" -> isSigned = false;
-        default -> given.add(field[0], new String(field[1].getBytes(UTF_8), ISO_8859_1).strip());
-      }
-    }
-    var headers = given.build();
-    var target = Target.parse(requestLine[1]);
-    var query = target.flatMap(parsed -> QueryParameters.parse(parsed.query(), 1000));
-    if (isSigned && query.isPresent()) {
-      var hash = headers.first("x-amz-content-sha256").orElse(Sha256.hex(body));
-      headers =
-          new Signer(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, "us-east-1", service)
-              .sign(requestLine[0], target.get().path(), query.get(), headers, hash, Instant.now())
-              .headers();
-    }
-    var head = new StringBuilder(lines.getFirst() + " HTTP/1.1\r\n");
-    for (int i = 0; i < headers.count(); i++) {
-      head.append(headers.name(i)).append(": ").append(headers.value(i)).append("\r\n");
-    }
-    return head + "content-length: " + body.length + "\r\nconnection: close\r\n\r\n";
-  }
-
-  private static String md5(byte[] body) {
-    try {
-      return Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(body));
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("every Java has MD5", missing);
     }
   }
 

@@ -1,21 +1,35 @@
 package ninebark.deploy.fuzz;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
 import java.net.URLEncoder;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import ninebark.deploy.fixture.StoreProcess;
+import ninebark.erasure.checksum.Sha256;
+import ninebark.gateway.access.sigv4.Signer;
+import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.http.message.QueryParameters;
+import ninebark.gateway.http.message.Target;
 
 /**
  * A request in the notation of {@code fuzz/requests.txt}, and the places of its values.
  *
  * @param text the request line, a line for each header, and one for the body
  */
-record RequestText(String text) {
+public record RequestText(String text) {
   private static final Pattern KEY = Pattern.compile("^\\w+ /[^/? ]+/([^? \\n]+)");
   private static final Pattern PARAMETER = Pattern.compile("=([^&\\n]*)");
   private static final Pattern HEADER =
@@ -41,7 +55,7 @@ record RequestText(String text) {
   record Value(int start, int end, Syntax syntax) {}
 
   /** Reads the requests of a file in the resources. */
-  static List<RequestText> load(String file) {
+  public static List<RequestText> load(String file) {
     try (var in = RequestText.class.getResourceAsStream("/fuzz/" + file)) {
       var all = new String(in.readAllBytes(), UTF_8).replaceAll("(?m)^#.*\\n", "").strip();
       return Stream.of(all.split("\n\n+")).map(RequestText::new).toList();
@@ -56,7 +70,7 @@ record RequestText(String text) {
   }
 
   /** Returns the request line and the headers. */
-  List<String> head() {
+  public List<String> head() {
     return List.of(text.substring(0, bodyStart()).split("\n"));
   }
 
@@ -131,5 +145,67 @@ record RequestText(String text) {
   @Override
   public String toString() {
     return text;
+  }
+
+  /** Returns the status of a response; 0 if it was cut off. */
+  public static int status(String response) {
+    return response.length() < 12 ? 0 : Integer.parseInt(response, 9, 12, 10);
+  }
+
+  /**
+   * Signs this request with the root key of the tests, sends it, and returns the whole response.
+   */
+  public String send(int port, Instant now) {
+    var body = body().getBytes(UTF_8);
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setSoTimeout(60_000);
+      socket.setTcpNoDelay(true);
+      socket.getOutputStream().write(signed(head(), body, now).getBytes(ISO_8859_1));
+      socket.getOutputStream().write(body);
+      return new String(socket.getInputStream().readAllBytes(), UTF_8);
+    } catch (SocketException _) {
+      // The store may close a connection with a malformed head before it has read the rest.
+      return "";
+    } catch (IOException failed) {
+      throw new UncheckedIOException(text(), failed);
+    }
+  }
+
+  private static String signed(List<String> lines, byte[] body, Instant now) {
+    var requestLine = lines.getFirst().split(" ", 2);
+    var service = "s3";
+    boolean isSigned = true;
+    var given = Headers.builder().add("host", "127.0.0.1").add("content-md5", md5(body));
+    for (var line : lines.subList(1, lines.size())) {
+      var field = line.split(": ?", 2);
+      switch (field[0]) {
+        case "service" -> service = field[1];
+        case "authorization" -> isSigned = false;
+        default -> given.add(field[0], new String(field[1].getBytes(UTF_8), ISO_8859_1).strip());
+      }
+    }
+    var headers = given.build();
+    var target = Target.parse(requestLine[1]);
+    var query = target.flatMap(parsed -> QueryParameters.parse(parsed.query(), 1000));
+    if (isSigned && query.isPresent()) {
+      var hash = headers.first("x-amz-content-sha256").orElse(Sha256.hex(body));
+      headers =
+          new Signer(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, "us-east-1", service)
+              .sign(requestLine[0], target.get().path(), query.get(), headers, hash, now)
+              .headers();
+    }
+    var head = new StringBuilder(lines.getFirst() + " HTTP/1.1\r\n");
+    for (int i = 0; i < headers.count(); i++) {
+      head.append(headers.name(i)).append(": ").append(headers.value(i)).append("\r\n");
+    }
+    return head + "content-length: " + body.length + "\r\nconnection: close\r\n\r\n";
+  }
+
+  private static String md5(byte[] body) {
+    try {
+      return Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(body));
+    } catch (NoSuchAlgorithmException missing) {
+      throw new IllegalStateException("every Java has MD5", missing);
+    }
   }
 }

@@ -64,7 +64,7 @@ class CostGrowthTest {
 
   @BeforeAll
   static void measure(@TempDir Path folder) throws Exception {
-    var type = new CountingLoader().loadClass(GrowthRun.class.getName());
+    var type = new CountingLoader(folder).loadClass(GrowthRun.class.getName());
     for (int size : SIZES) {
       var run =
           type.getConstructor(Path.class, int.class).newInstance(folder.resolve("" + size), size);

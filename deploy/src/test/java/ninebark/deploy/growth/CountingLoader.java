@@ -20,9 +20,14 @@ import java.lang.classfile.instruction.BranchInstruction;
 import java.lang.classfile.instruction.FieldInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.NewObjectInstruction;
+import java.lang.classfile.instruction.NewPrimitiveArrayInstruction;
+import java.lang.classfile.instruction.NewReferenceArrayInstruction;
 import java.lang.classfile.instruction.ReturnInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -40,15 +45,16 @@ final class CountingLoader extends ClassLoader {
   private static final Pattern SHARED =
       Pattern.compile(
           "(?!ninebark\\.).*|ninebark\\.erasure\\..*"
-              + "|.*\\.growth\\.(Probes|Turns|Counts|Measurement|Findings)(\\$.*)?");
+              + "|.*\\.growth\\.(Probes|Turns|Counts|Measurement|Dimension|Findings)(\\$.*)?");
 
   /** The test bed itself, whose steps are not those of the store. */
   private static final Pattern UNCOUNTED =
-      Pattern.compile(".*\\.(growth|fixture)\\..*|.*\\.(Computed|Aged)\\w+(\\$.*)?");
+      Pattern.compile(".*\\.(growth|fixture|fuzz)\\..*|.*\\.(Computed|Aged)\\w+(\\$.*)?");
 
-  private static final Set<String> ROW_READS =
+  private static final Set<String> ITERATOR_MOVES =
       Set.of(
-          "org/rocksdb/RocksDB.get",
+          "org/rocksdb/RocksIterator.seekToFirst",
+          "org/rocksdb/RocksIterator.seekToLast",
           "org/rocksdb/RocksIterator.next",
           "org/rocksdb/RocksIterator.prev",
           "org/rocksdb/RocksIterator.seek",
@@ -64,12 +70,22 @@ final class CountingLoader extends ClassLoader {
   private static final ClassDesc PROBES = ClassDesc.of(Probes.class.getName());
   private static final ClassDesc TURNS = ClassDesc.of(Turns.class.getName());
   private static final MethodTypeDesc NO_ARGUMENTS = MethodTypeDesc.of(CD_void);
+  private static final MethodTypeDesc ONE_NUMBER = MethodTypeDesc.of(CD_void, CD_int);
+
+  /** The assumed size of an object. An array counts one byte for each element. */
+  private static final int OBJECT_BYTES = 32;
 
   /** The inserted code has no branches, so the stack maps are copied instead of computed. */
   private final ClassFile files = ClassFile.of(ClassFile.StackMapsOption.DROP_STACK_MAPS);
 
-  CountingLoader() {
+  private final Path replacements;
+
+  /**
+   * @param replacements a folder whose classes are loaded instead of those of the build
+   */
+  CountingLoader(Path replacements) {
     super(CountingLoader.class.getClassLoader());
+    this.replacements = replacements;
   }
 
   @Override
@@ -85,7 +101,12 @@ final class CountingLoader extends ClassLoader {
 
   @Override
   protected Class<?> findClass(String name) throws ClassNotFoundException {
-    try (var file = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
+    var path = name.replace('.', '/') + ".class";
+    var replacement = replacements.resolve(path);
+    try (var file =
+        Files.exists(replacement)
+            ? Files.newInputStream(replacement)
+            : getParent().getResourceAsStream(path)) {
       if (file == null) {
         throw new ClassNotFoundException(name);
       }
@@ -153,6 +174,12 @@ final class CountingLoader extends ClassLoader {
         }
         case BranchInstruction branch when passed.contains(branch.target()) ->
             code.invokestatic(PROBES, "step", NO_ARGUMENTS).with(element);
+        case NewObjectInstruction _ ->
+            code.with(element)
+                .loadConstant(OBJECT_BYTES)
+                .invokestatic(PROBES, "allocated", ONE_NUMBER);
+        case NewPrimitiveArrayInstruction _, NewReferenceArrayInstruction _ ->
+            code.dup().invokestatic(PROBES, "allocated", ONE_NUMBER).with(element);
         case InvokeInstruction call -> call(code, call);
         case ReturnInstruction _ when method.equals(ROUNDS + ".<init>") ->
             code.aload(0)
@@ -172,11 +199,22 @@ final class CountingLoader extends ClassLoader {
 
     private void call(CodeBuilder code, InvokeInstruction call) {
       var called = call.owner().asInternalName() + "." + call.name().stringValue();
-      if (ROW_READS.contains(called)) {
-        code.invokestatic(PROBES, "row", NO_ARGUMENTS).with(call);
-      } else if (called.equals("java/nio/channels/FileChannel.read")
-          && call.typeSymbol().returnType().equals(CD_int)) {
-        code.with(call).dup().invokestatic(PROBES, "fileBytes", MethodTypeDesc.of(CD_void, CD_int));
+      var result = call.typeSymbol().returnType();
+      // The search behind a run of deleted rows moves its iterator through a method reference.
+      if (ITERATOR_MOVES.contains(called)
+          || (method.contains("/RocksCursor$") && called.endsWith("/Consumer.accept"))) {
+        code.invokestatic(PROBES, "row", NO_ARGUMENTS)
+            .invokestatic(PROBES, "beforeMove", NO_ARGUMENTS)
+            .with(call)
+            .invokestatic(PROBES, "afterMove", NO_ARGUMENTS);
+      } else if (called.equals("org/rocksdb/RocksIterator.value") && result.equals(CD_int)) {
+        code.with(call).dup().invokestatic(PROBES, "allocated", ONE_NUMBER);
+      } else if (called.equals("org/rocksdb/RocksDB.get")) {
+        code.invokestatic(PROBES, "row", NO_ARGUMENTS).with(call).dup();
+        code.invokestatic(
+            PROBES, result.isArray() ? "value" : "allocated", MethodTypeDesc.of(CD_void, result));
+      } else if (called.equals("java/nio/channels/FileChannel.read") && result.equals(CD_int)) {
+        code.with(call).dup().invokestatic(PROBES, "fileBytes", ONE_NUMBER);
       } else if (called.equals("java/time/InstantSource.system")) {
         code.invokestatic(PROBES, "clock", call.typeSymbol());
       } else if (called.equals("java/lang/System.nanoTime") && SCHEDULERS.test(method)) {

@@ -14,10 +14,20 @@ import java.util.function.ToLongFunction;
  * @param requests requests to the disks
  * @param seeks those of the requests for which a hard disk moves its head
  * @param diskBytes bytes that these requests read or wrote
+ * @param deletedRows deleted rows over which RocksDB stepped
+ * @param heapBytes an estimate of what Ninebark's own code allocated, including the rows that it
+ *     read
  */
 public record Counts(
-    long steps, long rows, long fileBytes, long requests, long seeks, long diskBytes) {
-  public static final Counts NONE = new Counts(0, 0, 0, 0, 0, 0);
+    long steps,
+    long rows,
+    long fileBytes,
+    long requests,
+    long seeks,
+    long diskBytes,
+    long deletedRows,
+    long heapBytes) {
+  public static final Counts NONE = new Counts(0, 0, 0, 0, 0, 0, 0, 0);
 
   /**
    * One of the counts.
@@ -33,6 +43,20 @@ public record Counts(
           new Unit("bytes of files", Counts::fileBytes, 256 << 10),
           new Unit("requests to disks", Counts::requests, 40),
           new Unit("bytes of disks", Counts::diskBytes, 512 << 10));
+
+  /**
+   * The counts of {@link ShapeRun}, which warms the buffers and the row store up before it counts.
+   */
+  static final List<Unit> SHAPE_UNITS =
+      List.of(
+          UNITS.get(0),
+          UNITS.get(1),
+          new Unit("deleted rows", Counts::deletedRows, 1_000),
+          new Unit("bytes of heap", Counts::heapBytes, 256 << 10));
+
+  public Counts min(Counts other) {
+    return combine(other, Math::min);
+  }
 
   public Counts plus(Counts other) {
     return combine(other, Long::sum);
@@ -56,6 +80,8 @@ public record Counts(
         operator.applyAsLong(fileBytes, other.fileBytes),
         operator.applyAsLong(requests, other.requests),
         operator.applyAsLong(seeks, other.seeks),
-        operator.applyAsLong(diskBytes, other.diskBytes));
+        operator.applyAsLong(diskBytes, other.diskBytes),
+        operator.applyAsLong(deletedRows, other.deletedRows),
+        operator.applyAsLong(heapBytes, other.heapBytes));
   }
 }

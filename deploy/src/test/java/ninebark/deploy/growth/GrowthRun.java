@@ -104,9 +104,9 @@ public final class GrowthRun implements Callable<Findings> {
   private static final int IDLE_ROUNDS = 10;
 
   /** Longer than a day and than the grace of garbage. */
-  private static final Duration TIME_BETWEEN_CHANGES = Duration.ofMinutes(55);
+  static final Duration TIME_BETWEEN_CHANGES = Duration.ofMinutes(55);
 
-  private static final String SETTINGS =
+  static final String SETTINGS =
       """
       listen: 127.0.0.1:0
       admin: 127.0.0.1:0
@@ -124,11 +124,11 @@ public final class GrowthRun implements Callable<Findings> {
       <Expiration><Days>100000</Days></Expiration></Rule></LifecycleConfiguration>""";
 
   /** The threads that run beside the turns, and count only where they are the subject. */
-  private static final Predicate<String> UNSCHEDULED =
+  static final Predicate<String> UNSCHEDULED =
       Pattern.compile("disk.*keeper|scrub.*|repair.*|index-mirror.*").asMatchPredicate();
 
   /** The admin endpoint that records a profile for as long as its caller asks. */
-  private static final String DIAGNOSE = "/diagnose";
+  static final String DIAGNOSE = "/diagnose";
 
   private final Path folder;
   private final int size;
@@ -142,7 +142,7 @@ public final class GrowthRun implements Callable<Findings> {
   private StoreParts store;
   private int changeCount;
 
-  private interface Action {
+  interface Action {
     void run() throws Exception;
   }
 
@@ -263,11 +263,11 @@ public final class GrowthRun implements Callable<Findings> {
     store.store().close();
   }
 
-  private static List<Worker> workers() {
+  static List<Worker> workers() {
     return Turns.workers().stream().map(Worker.class::cast).toList();
   }
 
-  private static boolean hasPasses(String worker) {
+  static boolean hasPasses(String worker) {
     return workers().stream()
         .anyMatch(each -> each.name().equals(worker) && each.cost() == Cost.PER_PASS);
   }
@@ -312,7 +312,7 @@ public final class GrowthRun implements Callable<Findings> {
     }
   }
 
-  private static void runUntilRest(String loop) throws InterruptedException {
+  static void runUntilRest(String loop) throws InterruptedException {
     int count = 0;
     while (Turns.runRound(loop)) {
       assertThat(++count).as("rounds of %s without a pause", loop).isLessThan(10_000);
@@ -359,7 +359,7 @@ public final class GrowthRun implements Callable<Findings> {
     }
   }
 
-  private static void call(AdminEndpoint endpoint, AdminEndpoint.Request request) throws Exception {
+  static void call(AdminEndpoint endpoint, AdminEndpoint.Request request) throws Exception {
     try {
       assertThat(endpoint.handler().handle(request).status()).isLessThan(500);
     } catch (S3Exception _) {
@@ -527,6 +527,6 @@ public final class GrowthRun implements Callable<Findings> {
   private Counts total(Predicate<String> threads) {
     var work = disks.map(ComputedDisks::work).orElse(Work.NONE);
     return Probes.counts(threads)
-        .plus(new Counts(0, 0, 0, work.requests(), work.seeks(), work.bytes()));
+        .plus(new Counts(0, 0, 0, work.requests(), work.seeks(), work.bytes(), 0, 0));
   }
 }

@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import ninebark.metadata.fixture.SkippedRows;
 
 /**
  * The counters, the clock and the disks of a store whose classes {@link CountingLoader} has loaded.
@@ -17,11 +18,17 @@ import java.util.function.UnaryOperator;
  */
 public final class Probes {
   /** The counters of all threads with one name. */
-  private record Account(LongAdder steps, LongAdder rows, LongAdder fileBytes) {}
+  private record Account(
+      LongAdder steps,
+      LongAdder rows,
+      LongAdder fileBytes,
+      LongAdder deletedRows,
+      LongAdder heapBytes) {}
 
   private static final Map<String, Account> ACCOUNTS = new ConcurrentHashMap<>();
   private static final ThreadLocal<Account> OWN = ThreadLocal.withInitial(Probes::account);
 
+  private static final ThreadLocal<Long> SKIPPED_BEFORE = new ThreadLocal<>();
   private static volatile Duration clockOffset = Duration.ZERO;
   private static volatile UnaryOperator<Object> disks = UnaryOperator.identity();
 
@@ -31,7 +38,14 @@ public final class Probes {
     // Without their numbers and ids, the names are few.
     var name = Thread.currentThread().getName().replaceAll("[0-9a-f-]*[0-9][0-9a-f-]*", "#");
     return ACCOUNTS.computeIfAbsent(
-        name, _ -> new Account(new LongAdder(), new LongAdder(), new LongAdder()));
+        name,
+        _ ->
+            new Account(
+                new LongAdder(),
+                new LongAdder(),
+                new LongAdder(),
+                new LongAdder(),
+                new LongAdder()));
   }
 
   public static void step() {
@@ -40,6 +54,24 @@ public final class Probes {
 
   public static void row() {
     OWN.get().rows.increment();
+  }
+
+  /** A virtual thread keeps its carrier, whose counter this reads, until {@link #afterMove}. */
+  public static void beforeMove() {
+    SKIPPED_BEFORE.set(SkippedRows.ofThisThread());
+  }
+
+  public static void afterMove() {
+    OWN.get().deletedRows.add(SkippedRows.ofThisThread() - SKIPPED_BEFORE.get());
+  }
+
+  public static void allocated(int bytes) {
+    OWN.get().heapBytes.add(bytes);
+  }
+
+  /** Counts the result of a lookup, which is null if there is no row. */
+  public static void value(byte[] value) {
+    allocated(value == null ? 0 : value.length);
   }
 
   /** Counts the result of a read, which is negative at the end of a file. */
@@ -52,7 +84,17 @@ public final class Probes {
     return ACCOUNTS.entrySet().stream()
         .filter(entry -> threads.test(entry.getKey()))
         .map(Map.Entry::getValue)
-        .map(each -> new Counts(each.steps.sum(), each.rows.sum(), each.fileBytes.sum(), 0, 0, 0))
+        .map(
+            each ->
+                new Counts(
+                    each.steps.sum(),
+                    each.rows.sum(),
+                    each.fileBytes.sum(),
+                    0,
+                    0,
+                    0,
+                    each.deletedRows.sum(),
+                    each.heapBytes.sum()))
         .reduce(Counts.NONE, Counts::plus);
   }
 

@@ -28,6 +28,9 @@ public record NextAction(
     InstantSource clock) {
   private static final int PAGE = 1_000;
 
+  /** The version that is explained is usually one of the newest. */
+  private static final int FIRST_PAGE = 10;
+
   public record Planned(String action, Instant at, String rule) {}
 
   /** Returns the name of an action for people. */
@@ -65,7 +68,9 @@ public record NextAction(
     Optional<LifecycleCandidatePage.Position> after = Optional.empty();
     do {
       var page =
-          index.query(new Query.ListLifecycleCandidates(bucket.id(), key.value(), after, PAGE));
+          index.query(
+              new Query.ListLifecycleCandidates(
+                  bucket.id(), key.value(), after, after.isEmpty() ? FIRST_PAGE : PAGE));
       for (var each : page.versions()) {
         if (!each.key().equals(key)) {
           return Optional.empty();
