@@ -9,6 +9,18 @@ import java.util.function.Supplier;
 public record AllBuckets(Index index, Supplier<List<AccountId>> accounts) {
   private static final int PAGE = 1_000;
 
+  /** Returns all buckets by their ids, including those of the store itself. */
+  public static List<Bucket> byId(Query.Lookups<IOException> index) throws IOException {
+    var all = new ArrayList<Bucket>();
+    List<Bucket> page;
+    do {
+      var from = new BucketId(all.isEmpty() ? 0 : all.getLast().id().value() + 1);
+      page = index.query(new Query.ListAllBuckets(from, PAGE));
+      all.addAll(page);
+    } while (page.size() == PAGE);
+    return all;
+  }
+
   /** Returns the accounts that may own buckets. */
   public List<AccountId> owners() {
     return accounts.get();

@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import ninebark.metadata.BucketId;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.pack.VersionExtents;
@@ -71,7 +71,7 @@ record LostVersions(RestoreTarget target, Set<GroupId> groups, Set<GroupId> brok
     // Otherwise the next snapshots would reuse tables that are lost.
     LostSnapshotFiles.deleteRetiring(index, extent -> brokenGroups.contains(extent.group()));
     long earlierCount = transcript.problemCount();
-    for (var bucket : index.query(new Query.ListAllBuckets(new BucketId(0), Integer.MAX_VALUE))) {
+    for (var bucket : AllBuckets.byId(index::query)) {
       if (bucket.name().equals(SnapshotNames.BUCKET)) {
         continue;
       }

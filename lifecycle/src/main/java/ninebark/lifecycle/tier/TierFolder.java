@@ -19,6 +19,7 @@ import ninebark.lifecycle.archive.TierOptions;
 import ninebark.lifecycle.backup.PartialBackup;
 import ninebark.lifecycle.backup.SecondWriterException;
 import ninebark.lifecycle.backup.Transcript;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
@@ -316,8 +317,7 @@ final class TierFolder implements AutoCloseable {
   private void checkReferences(Transcript transcript) throws IOException {
     var missing = new PackSizes();
     // A listing of all references would also load the bodies that are stored in the index.
-    for (var bucket :
-        tiers.index.query(new Query.ListAllBuckets(new BucketId(0), Integer.MAX_VALUE))) {
+    for (var bucket : AllBuckets.byId(tiers.index::query)) {
       VersionExtents.forEach(
           tiers.index,
           bucket.id(),

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Index;
 import ninebark.metadata.LifecycleCandidate;
@@ -28,7 +29,7 @@ final class TierUsage {
     if (tiers.isEmpty()) {
       return sums;
     }
-    for (var bucket : index.query(new Query.ListAllBuckets(new BucketId(0), Integer.MAX_VALUE))) {
+    for (var bucket : AllBuckets.byId(index::query)) {
       Optional<LifecycleCandidatePage.Position> after = Optional.empty();
       do {
         var page = index.query(new Query.ListLifecycleCandidates(bucket.id(), "", after, PAGE));

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
@@ -123,7 +124,7 @@ final class CommandReplay {
   static CommandReplay begin(
       Index index, ClusterMap map, Stripes stripes, Consumer<Instant> clock, Instant heldSince)
       throws IOException {
-    for (var bucket : index.query(new Query.ListAllBuckets(new BucketId(0), Integer.MAX_VALUE))) {
+    for (var bucket : AllBuckets.byId(index::query)) {
       if (bucket.isClosing()) {
         var _ = index.submit(new Command.DeleteDocument(bucket.id(), DocumentName.CLOSING));
       }

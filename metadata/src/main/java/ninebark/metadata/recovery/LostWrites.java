@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.DocumentName;
@@ -73,7 +74,7 @@ public final class LostWrites {
 
   public void compare(Receiver receiver) throws IOException {
     boolean isRoot = range.number() == 0;
-    for (var bucket : query(new Query.ListAllBuckets(new BucketId(0), Integer.MAX_VALUE))) {
+    for (var bucket : AllBuckets.byId(this::query)) {
       if (!bucket.name().equals(SnapshotNames.BUCKET)) {
         var now = index.query(new Query.FindBucket(bucket.name()));
         if (isRoot

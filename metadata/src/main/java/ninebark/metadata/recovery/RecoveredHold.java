@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import ninebark.metadata.BucketId;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.HeldBucket;
 import ninebark.metadata.Index;
@@ -33,7 +33,7 @@ public final class RecoveredHold {
     hold.forgetSources();
     hold.place(RestoreHold.Scope.DISKS);
     long lastBucket = index.query(new Query.ReadLastBucket());
-    for (var bucket : index.query(new Query.ListAllBuckets(new BucketId(0), Integer.MAX_VALUE))) {
+    for (var bucket : AllBuckets.byId(index::query)) {
       if (!bucket.name().equals(SnapshotNames.BUCKET)) {
         Map<Long, Long> changes =
             index.query(new Query.FindFeeds(bucket.id())).stream()

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.erasure.ShardSet;
-import ninebark.metadata.BucketId;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.ExtentReference;
 import ninebark.metadata.Index;
 import ninebark.metadata.Ledger;
@@ -224,7 +224,7 @@ record ReferencedStripeCheck(
       return lost;
     }
     var names = new HashMap<Extent, String>();
-    for (var bucket : index.query(new Query.ListAllBuckets(new BucketId(0), Integer.MAX_VALUE))) {
+    for (var bucket : AllBuckets.byId(index::query)) {
       VersionExtents.forEach(
           index,
           bucket.id(),

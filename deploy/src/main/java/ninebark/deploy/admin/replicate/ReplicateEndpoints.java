@@ -26,11 +26,10 @@ import ninebark.gateway.services.admin.AdminEndpoint.Request;
 import ninebark.gateway.services.admin.AdminEndpoint.Response;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.gateway.services.sites.Arrival;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Bucket;
-import ninebark.metadata.BucketId;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
-import ninebark.metadata.Query;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.failure.Failures;
@@ -63,8 +62,6 @@ public record ReplicateEndpoints(
   static final String AFTER = "after";
   static final String BUCKET = "bucket";
   static final String ENDPOINT = "endpoint";
-
-  private static final int BUCKETS_PAGE = 1_000;
 
   public Map<String, AdminEndpoint> endpoints() {
     return Map.of(
@@ -212,13 +209,7 @@ public record ReplicateEndpoints(
   }
 
   private List<Bucket> allBuckets() throws IOException {
-    var all = new ArrayList<Bucket>();
-    List<Bucket> page;
-    do {
-      var from = new BucketId(all.isEmpty() ? 0 : all.getLast().id().value() + 1);
-      page = index.query(new Query.ListAllBuckets(from, BUCKETS_PAGE));
-      all.addAll(page);
-    } while (page.size() == BUCKETS_PAGE);
+    var all = new ArrayList<>(AllBuckets.byId(index::query));
     all.removeIf(bucket -> bucket.name().equals(SnapshotNames.BUCKET));
     return all;
   }

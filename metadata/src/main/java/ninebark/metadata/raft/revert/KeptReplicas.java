@@ -7,10 +7,9 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import ninebark.metadata.BucketId;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.HeldBucket;
 import ninebark.metadata.Index;
-import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.storage.ReplicaRows;
@@ -117,8 +116,7 @@ public record KeptReplicas(Path home) {
       if (Files.notExists(reported)) {
         var hold = new RestoreHold(root);
         hold.placeForLostWrites(replica);
-        for (var bucket :
-            root.query(new Query.ListAllBuckets(new BucketId(0), Integer.MAX_VALUE))) {
+        for (var bucket : AllBuckets.byId(root::query)) {
           if (!bucket.isHeld()
               && !bucket.isClosing()
               && !bucket.name().equals(SnapshotNames.BUCKET)) {
