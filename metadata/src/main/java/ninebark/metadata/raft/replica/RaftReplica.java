@@ -812,7 +812,7 @@ final class RaftReplica implements AutoCloseable {
   /** Each file of the log is preallocated, so only the entry that begins one needs free space. */
   private boolean mayBeginSegment(byte[] entry) {
     return RatisInternals.openSegmentBytes(division.getRaftLog()) + entry.length + ENTRY_FIELD_BYTES
-        >= config.logSegmentBytes();
+        >= (isRoot ? config.logSegmentBytes() : config.dataSegmentBytes());
   }
 
   private static EntryOutcome outcomeOf(RaftClientReply reply) {
