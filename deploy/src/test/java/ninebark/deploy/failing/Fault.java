@@ -19,21 +19,15 @@ record Fault(Layout layout, Phase phase, Errno errno, Extent extent, String kind
     /** One of three machines with one drive each. */
     MEMBER;
 
-    /** A life of three machines costs as much as ten others, so it tries only what Raft writes. */
-    boolean tries(String kind) {
-      return this != MEMBER
-          || kind.matches(
-              "(create|write|sync|rename):.*(index/log|committed|hard-state|positions|membership).*");
-    }
-
     /** Leaves out the phases that would only repeat the cases of the first layout. */
     Set<Phase> phases() {
       return switch (this) {
-        case ONE_DRIVE -> EnumSet.complementOf(EnumSet.of(Phase.REPLACEMENT));
+        case ONE_DRIVE -> EnumSet.complementOf(EnumSet.of(Phase.ELECTION, Phase.REPLACEMENT));
         case DRIVES ->
             EnumSet.of(
                 Phase.FIRST_START, Phase.UPLOADS, Phase.NEW_KEY, Phase.REPLACEMENT, Phase.START);
-        case MEMBER -> EnumSet.of(Phase.UPLOADS, Phase.LONG_LOG, Phase.STOP, Phase.START);
+        case MEMBER ->
+            EnumSet.of(Phase.UPLOADS, Phase.LONG_LOG, Phase.ELECTION, Phase.STOP, Phase.START);
       };
     }
   }
@@ -44,6 +38,8 @@ record Fault(Layout layout, Phase phase, Errno errno, Extent extent, String kind
     UPLOADS,
     /** So many small uploads that the Raft log begins a new file. */
     LONG_LOG,
+    /** The member wins one election and votes in another, in either order. */
+    ELECTION,
     /** Deletions, until a container is compacted. */
     DELETIONS,
     NEW_KEY,
@@ -90,6 +86,34 @@ record Fault(Layout layout, Phase phase, Errno errno, Extent extent, String kind
   /** Returns the case in which nothing fails, and which only records the kinds. */
   static Fault none(Layout layout, Phase phase) {
     return new Fault(layout, phase, Errno.EIO, Extent.ONCE, "");
+  }
+
+  /**
+   * Returns true if the sweep tries this kind in this phase. Snapshots, elections and the writes of
+   * background work fall into any phase by chance, so each is tried where a life causes it. A life
+   * of three machines costs as much as ten others, so it tries only what Raft writes.
+   */
+  boolean isTried() {
+    if (layout != Layout.MEMBER) {
+      return phase == Phase.SNAPSHOT || !kind.contains("index-copy");
+    }
+    if (!kind.matches(
+        "(create|write|sync|rename):.*(index/log|committed|hard-state|positions|membership).*")) {
+      return false;
+    }
+    if (kind.matches(".*(raft-meta|hard-state).*")) {
+      return phase == Phase.ELECTION;
+    }
+    if (kind.endsWith("/current")) {
+      return phase == Phase.ELECTION || phase == Phase.START;
+    }
+    if (kind.matches("(create|rename):.*/log_.*")) {
+      return phase == Phase.LONG_LOG;
+    }
+    if (kind.contains("positions")) {
+      return phase == Phase.UPLOADS;
+    }
+    return phase != Phase.STOP || !kind.contains("/log_");
   }
 
   /**

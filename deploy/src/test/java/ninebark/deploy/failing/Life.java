@@ -124,8 +124,22 @@ final class Life {
         site.start();
         awaitUnlessFailed(() -> site.problems().isEmpty());
       }
-      case UPLOADS -> List.of(Site.SMALL, Site.MEDIUM, Site.LARGE).forEach(site::put);
+      case UPLOADS -> {
+        List.of(Site.SMALL, Site.MEDIUM, Site.LARGE).forEach(site::put);
+        if (fault.layout() == Layout.MEMBER) {
+          // A member saves its positions in the background.
+          awaitUnlessFailed(
+              () -> files.kinds().stream().anyMatch(kind -> kind.matches("rename:.*positions")));
+        }
+      }
       case LONG_LOG -> site.deleteManyKeys();
+      case ELECTION -> {
+        boolean wasLeader = site.server().isLeader();
+        for (boolean shouldLead : List.of(!wasLeader, wasLeader)) {
+          awaitUnlessFailed(() -> site.moveLeadership(shouldLead));
+          site.put(Site.SMALL);
+        }
+      }
       case DELETIONS -> {
         List.of(Site.LARGE, Site.MEDIUM).forEach(site::delete);
         awaitUnlessFailed(() -> site.server().metric("ninebark_disk_reclaimed_bytes_total") > 0);

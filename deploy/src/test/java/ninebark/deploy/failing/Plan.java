@@ -35,9 +35,7 @@ final class Plan {
     var subjects = new HashSet<String>();
     var faults = new ArrayList<Fault>();
     for (var one : candidates) {
-      // The first snapshot of a store falls into any phase.
-      boolean isChance = one.kind().contains("index-copy") && one.phase() != Phase.SNAPSHOT;
-      if (!isChance && one.layout().tries(one.kind()) && subjects.add(one.subject())) {
+      if (subjects.add(one.subject())) {
         var errors = Stream.of(Errno.values()).filter(errno -> errno.hits(one.kind())).toList();
         var errno = errors.get(random.nextInt(errors.size()));
         var extent = Extent.values()[random.nextInt(Extent.values().length)];

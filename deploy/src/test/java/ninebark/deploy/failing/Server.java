@@ -132,6 +132,22 @@ final class Server implements ServerLoop.Listener {
     return store.map(one -> AdminPages.sum(new StoreParts(one).metrics(), name)).orElse(0.0);
   }
 
+  boolean isLeader() {
+    return store.filter(one -> new StoreParts(one).leadsIndex()).isPresent();
+  }
+
+  /** Asks the leader of the index to hand over to this member, which causes an election. */
+  void askToLead() {
+    var running = store;
+    try {
+      if (running.isPresent() && !isLeader()) {
+        new StoreParts(running.get()).takeLeadership();
+      }
+    } catch (IOException refused) {
+      Journal.note("has not moved the leadership: " + refused);
+    }
+  }
+
   /** Sends an S3 request, whose path may have a query. */
   Reply s3(String method, String path, byte[] body) {
     return send(

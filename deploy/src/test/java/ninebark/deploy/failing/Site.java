@@ -143,6 +143,16 @@ final class Site implements AutoCloseable {
     return servers.get("a");
   }
 
+  /**
+   * Tries to give the machine {@code a} the leadership or to take it away, and returns true once
+   * that is done.
+   */
+  boolean moveLeadership(boolean shouldLead) {
+    var successor = servers.get(shouldLead ? "a" : "b");
+    successor.askToLead();
+    return successor.isLeader();
+  }
+
   /** Returns what keeps the store from being OK, with a mirror, and from taking an upload. */
   List<String> problems() throws IOException {
     var warnings = warnings();

@@ -75,8 +75,10 @@ public final class Sweep {
         sweep.failedCount.get(),
         sweep.outlastedCount.get(),
         missed.size());
-    // Background work does not fall into the same phase in each life.
-    boolean isCovered = missed.size() <= sweep.outlastedCount.get() / REACHED_PER_MISSED;
+    // Background work does not fall into the same phase in each life of a single server.
+    boolean isCovered =
+        missed.size() <= sweep.outlastedCount.get() / REACHED_PER_MISSED
+            && missed.stream().noneMatch(fault -> fault.layout() == Layout.MEMBER);
     System.exit(sweep.failedCount.get() == 0 && isCovered ? 0 : 1);
   }
 
@@ -97,6 +99,7 @@ public final class Sweep {
     var recorded =
         play(phases).stream()
             .flatMap(one -> one.kinds().stream().map(one.fault()::withKind))
+            .filter(Fault::isTried)
             .toList();
     var faults = Plan.faults(recorded, random);
     System.out.printf("found %d kinds of operations; the seed is %d%n", faults.size(), seed);

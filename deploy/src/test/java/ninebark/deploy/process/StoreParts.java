@@ -1,5 +1,6 @@
 package ninebark.deploy.process;
 
+import java.io.IOException;
 import java.util.Map;
 import ninebark.deploy.admin.status.KeyStatus;
 import ninebark.deploy.setup.credentials.RootKey;
@@ -15,6 +16,16 @@ import ninebark.storagenode.Stripes;
 public record StoreParts(Store store) {
   public Index index() {
     return store.admin.data.index;
+  }
+
+  public boolean leadsIndex() {
+    return store.admin.data.backend.replica().orElseThrow().isLeader();
+  }
+
+  /** Lets this member of a cluster lead the root partition. */
+  public void takeLeadership() throws IOException {
+    var cluster = store.admin.data.cluster().orElseThrow();
+    cluster.indexVoters.transferLeadership(cluster.member.self().name());
   }
 
   public CurrentClusterMap map() {
