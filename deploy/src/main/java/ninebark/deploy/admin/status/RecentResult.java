@@ -60,6 +60,23 @@ public final class RecentResult<T> {
     }
   }
 
+  /**
+   * Returns the newest result like {@link #get}, but waits for the first call however long it
+   * takes. A second call beside it could overtake it, and later callers would get the older result.
+   */
+  public T getOrAwaitFirst(Duration timeout) {
+    long askedNanos = System.nanoTime();
+    if (get(timeout).isEmpty()) {
+      try {
+        runningOrBegunSince(askedNanos).end.await();
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    // If the call has failed, its repetition gives the caller the exception.
+    return result.orElseGet(source);
+  }
+
   /** Returns for how long the present call has been running; zero if there is none. */
   public synchronized Duration runningTime() {
     return newest

@@ -514,14 +514,14 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   private StatusSnapshot.Trouble trouble() {
     // Only the first status after a start has no earlier result to fall back on.
-    var known = copies.get(INTERVAL).orElseGet(this::readCopies);
+    var known = copies.getOrAwaitFirst(INTERVAL);
     return new StatusSnapshot.Trouble(
         sources.requestFailures().get(),
         sources.index().fullReason(),
         sources.time().get(),
         sources.quotas().get(),
         sources.certificateExpiry().get(),
-        keys.get(INTERVAL).orElseGet(sources.keys()),
+        keys.getOrAwaitFirst(INTERVAL),
         sources.durability().get(),
         sources.auditFailure().get(),
         sources.uncopiedAudit().get(),

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Test;
 
 class RecentResultTest {
@@ -39,5 +42,29 @@ class RecentResultTest {
   void a_recent_result_is_reused() {
     var recent = new RecentResult<>(LONG, calls::incrementAndGet);
     assertThat(List.of(recent.get(LONG), recent.get(LONG))).containsOnly(Optional.of(1));
+  }
+
+  @Test
+  void a_late_first_call_is_not_overtaken() throws Exception {
+    var callCount = new AtomicInteger();
+    var mayEnd = new CompletableFuture<Void>();
+    var numbers =
+        new RecentResult<>(
+            Duration.ZERO,
+            () -> {
+              int number = callCount.incrementAndGet();
+              if (number == 1) {
+                mayEnd.join();
+              }
+              return number;
+            });
+    var first = new FutureTask<>(() -> numbers.getOrAwaitFirst(Duration.ZERO));
+    var caller = Thread.ofPlatform().start(first);
+    Waiting.await(
+        () -> first.isDone() || (callCount.get() > 0 && caller.getState() == Thread.State.WAITING));
+    mayEnd.complete(null);
+
+    assertThat(first.get()).isEqualTo(1);
+    assertThat(callCount).hasValue(1);
   }
 }
