@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,6 +33,7 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Soak;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -140,6 +142,43 @@ class HugeObjectIT {
     assertThat(slowestWrites.values())
         .as("the slowest writes: %s", slowestWrites)
         .allMatch(time -> time.compareTo(Soak.latencyBound(Duration.ofSeconds(1))) < 0);
+  }
+
+  /**
+   * All its extents name one real stripe, so this tests the rows of the parts and not the ledger.
+   */
+  @Test
+  @Tag("soak")
+  void the_largest_object_that_s3_allows_is_completed_and_read_at_its_end() throws Exception {
+    var stripe = Bodies.of(2, 4 << 20);
+    try (var store =
+            TestStore.start(
+                folder.resolve("data"), TestStore.FEW_DISKS + "scrub: {start-delay: 1 d}");
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket(BUCKET));
+      s3.putObject(r -> r.bucket(BUCKET).key(KEY), RequestBody.fromBytes(stripe));
+      var index = store.parts().index();
+      var object =
+          new HugeObject(index.findBucket(BUCKET).orElseThrow(), new ObjectKey(KEY), PARTS);
+      var stored =
+          index.query(new Query.ReadObject(object.bucket().id(), object.key())).hit().orElseThrow();
+      var extents =
+          Collections.nCopies(
+                  HugeObject.LARGEST_PART_EXTENTS, ((Content.Striped) stored.content()).extents())
+              .stream()
+              .flatMap(List::stream)
+              .toList();
+      partBytes = Extent.length(extents);
+      object.upload(index, _ -> new Content.Striped(extents));
+
+      complete(s3);
+
+      assertThat(partBytes).isEqualTo(5L << 30);
+      assertThat(
+              s3.getObjectAsBytes(r -> r.bucket(BUCKET).key(KEY).range("bytes=-" + stripe.length))
+                  .asByteArray())
+          .isEqualTo(stripe);
+    }
   }
 
   private void uploadParts(Path data) throws Exception {
