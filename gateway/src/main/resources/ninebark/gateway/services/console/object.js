@@ -235,7 +235,7 @@ function Shards({stripe, stripes, isLocal}) {
       ${stripe.shards.filter(shard => isLocal || shard.az === az).map(shard => html`<li>
         <${State} level=${SHARDS[shard.state][0]}>shard ${shard.shard} <span class="quiet">${
           `${isLocal ? '' : `${shard.node}, `}disk ${shard.disk.slice(0, 8)}${SHARDS[shard.state][1]}`}</span><//></li>`)}</ul></div>`)}</div>
-    <p class="quiet">${stripe.scheme}${stripes > 1 ? `; the first of ${count(stripes, 'stripe')}` : ''}</p>`;
+    <p class="quiet">${stripe.scheme}${stripes > 1 ? `; the first of ${count(stripes, 'examined stripe')}` : ''}</p>`;
 }
 
 const TIMES = {3600: '1 hour', 86400: '1 day', 604800: '7 days'};
