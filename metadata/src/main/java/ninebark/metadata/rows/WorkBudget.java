@@ -3,7 +3,7 @@ package ninebark.metadata.rows;
 import java.util.function.BooleanSupplier;
 
 /**
- * The work that one log entry or one query may do, counted in rows and bytes as they are read and
+ * The limit on the work of a log entry or a query, counted in rows and bytes as they are read and
  * changed. The rows do the counting, so no command or query can leave it out.
  *
  * <p>The budget is {@linkplain #isSpent spent} after one <i>step</i>. A log entry then starts no
@@ -22,7 +22,7 @@ public final class WorkBudget {
   /** The feature level from which log entries have a budget. Queries always have one. */
   public static final int LEVEL = 4;
 
-  /** A step holds a full entry of ordinary uploads, and takes some tens of milliseconds. */
+  /** A step is large enough for a full log entry of ordinary uploads. */
   public static final int STEP_ROWS = 5_000;
 
   public static final int STEP_BYTES = 2 << 20;

@@ -14,7 +14,7 @@ import ninebark.storagenode.record.RecordCodec;
  * Everything that a store has measured of its failures and rebuilds. It is the report {@code
  * scrub/history} in the index, from which every gateway calculates the nines.
  *
- * @param offline the outages that have not ended, so that each counts once whoever leads
+ * @param offline the outages that have not ended, so that a new leader does not count them again
  * @param rebuilds the last measured rebuild of each device class that had one
  */
 public record FailureHistory(
