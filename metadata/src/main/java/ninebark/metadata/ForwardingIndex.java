@@ -3,6 +3,7 @@ package ninebark.metadata;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import ninebark.storagenode.background.Activity;
 
 /** An index that changes some of the calls on their way to another. */
 public interface ForwardingIndex extends Index {
@@ -33,6 +34,11 @@ public interface ForwardingIndex extends Index {
   @Override
   default void finishTransfers(long beforeMillis) throws IOException {
     index().finishTransfers(beforeMillis);
+  }
+
+  @Override
+  default Activity activity() {
+    return index().activity();
   }
 
   @Override

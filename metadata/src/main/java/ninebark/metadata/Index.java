@@ -3,6 +3,7 @@ package ninebark.metadata;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import ninebark.storagenode.background.Activity;
 
 /**
  * The replicated index: submits commands and executes linearizable queries.
@@ -35,6 +36,11 @@ public interface Index {
    * unfinished, because it ended.
    */
   default void finishTransfers(long beforeMillis) throws IOException {}
+
+  /** Returns the activity of this process, which learns of each change of the index. */
+  default Activity activity() {
+    return Activity.constant();
+  }
 
   /** Returns the bucket with this name; empty also if no bucket can have it. */
   default Optional<Bucket> findBucket(String name) throws IOException {

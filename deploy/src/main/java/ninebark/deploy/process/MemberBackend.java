@@ -190,7 +190,8 @@ final class MemberBackend implements StoreBackend {
             inputs.meters(),
             panic,
             ownDisks.map(DrivePositions::on).orElseGet(DrivePositions::none),
-            mirrors);
+            mirrors,
+            inputs.resources().activity());
     member
         .file()
         .onList(

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.background.Workers;
 import ninebark.storagenode.file.StalledDevices;
@@ -16,6 +17,12 @@ public final class OpenResources implements AutoCloseable {
 
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
   private final Workers workers = new Workers();
+  private final Activity activity = Activity.constant();
+
+  /** Returns the activity that all parts share. */
+  public Activity activity() {
+    return activity;
+  }
 
   /** Returns the workers of all parts. */
   Workers workers() {

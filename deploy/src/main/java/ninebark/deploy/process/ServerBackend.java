@@ -66,7 +66,9 @@ final class ServerBackend implements StoreBackend {
                 inputs.clock(),
                 inputs.meters(),
                 panic,
-                DrivePositions.none()),
+                DrivePositions.none(),
+                Optional.empty(),
+                resources.activity()),
             folder.index());
     OldIndexCheck.check(index, folder.index());
     time =

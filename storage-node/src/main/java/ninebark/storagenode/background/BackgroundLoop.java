@@ -10,6 +10,10 @@ import org.slf4j.LoggerFactory;
  * Repeats a background task, with pauses in between, until it is closed. A failed or interrupted
  * round is logged and ends neither the process nor the loop.
  *
+ * <p>Each round is followed by its pause. If the process {@linkplain Activity rests}, the loop then
+ * waits for a change, for a due time, or for the hourly check. A failed round is retried in any
+ * case.
+ *
  * <p>Threads: all rounds run on one virtual thread, which {@link #close} interrupts.
  */
 public final class BackgroundLoop implements Worker, AutoCloseable {
@@ -20,7 +24,11 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
   private final Duration failureDelay;
   private final Round round;
   private final Thread worker;
+  private final Activity.Watch watch = new Activity.Watch();
   private volatile boolean closing;
+
+  /** Set before the thread starts. */
+  private Activity activity;
 
   /** The pause before the next round. Used by its thread. */
   private Duration delay = Duration.ZERO;
@@ -28,7 +36,10 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
   /** One round of the task. */
   @FunctionalInterface
   public interface Round {
-    /** Runs one round and returns the delay until the next; zero if there is more to do at once. */
+    /**
+     * Runs one round and returns the least pause until the next; zero if there is more to do at
+     * once.
+     */
     Duration run() throws IOException, InterruptedException;
   }
 
@@ -49,13 +60,41 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
     rounds.reportBacklog(source);
   }
 
+  /** Starts a loop that never rests. */
   public void start() {
+    start(Activity.constant());
+  }
+
+  public void start(Activity process) {
+    activity = process;
     worker.start();
   }
 
+  /**
+   * Asks for a round after this time even if the process rests. The request shortens no pause, and
+   * the next round must repeat it if it still applies. Threads: any.
+   *
+   * @return the same time, so that a round with unfinished work can return it as its pause
+   */
+  public Duration dueIn(Duration time) {
+    watch.dueIn(time);
+    return time;
+  }
+
+  /** Asks for a round as soon as the current pause is over. Threads: any. */
+  public void wake() {
+    watch.dueIn(Duration.ZERO);
+  }
+
   private void loop() throws InterruptedException {
+    // An interrupt may have ended the previous round.
+    wake();
     while (!closing) {
+      watch.await(activity);
       boolean hasSucceeded = rounds.attempt(() -> delay = round.run());
+      if (!hasSucceeded || delay.isZero()) {
+        wake();
+      }
       // The round may have consumed the interrupt of a close.
       if (!closing) {
         Thread.sleep(hasSucceeded ? delay : failureDelay);

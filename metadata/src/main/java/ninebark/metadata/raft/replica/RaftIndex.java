@@ -69,6 +69,7 @@ import ninebark.metadata.raft.transport.ReplicaService.Kind;
 import ninebark.metadata.ratis.HardState;
 import ninebark.metadata.rocks.TableFiles;
 import ninebark.metadata.snapshot.IndexSnapshots;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.shard.RocksMemory;
@@ -404,6 +405,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   /** Starts to serve other processes, the background work, and the data partitions. */
   private void start(RatisStateMachine stateMachine, ReplicaMode mode) throws IOException {
+    rows.changeCounter().reportTo(activity());
     stateMachine.setQueryHandler(this::respond);
     replica.serve(Kind.QUERY, this::respond);
     replica.serve(Kind.LOOKUPS, this::respond);
@@ -848,6 +850,11 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   void awaitCaughtUp() throws IOException {
     long now = System.nanoTime();
     rows.awaitApplied(voters().commitNoOp(), now + options.limits().submitTimeout().toNanos());
+  }
+
+  @Override
+  public Activity activity() {
+    return options.activity();
   }
 
   @Override

@@ -10,6 +10,7 @@ import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.raft.Features;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.revert.DrivePositions;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.shard.RocksMemory;
 
 /**
@@ -29,7 +30,8 @@ record ReplicaOptions(
     Features features,
     Partitions.Observer observer,
     DrivePositions drives,
-    Optional<MemberMirrors> mirrors) {
+    Optional<MemberMirrors> mirrors,
+    Activity activity) {
   ReplicaOptions(
       IndexLimits limits,
       RocksMemory memory,
@@ -46,12 +48,13 @@ record ReplicaOptions(
         Features.OF_THIS_BUILD,
         _ -> {},
         drives,
-        Optional.empty());
+        Optional.empty(),
+        Activity.constant());
   }
 
-  ReplicaOptions with(Optional<MemberMirrors> ofRoot) {
+  ReplicaOptions with(Optional<MemberMirrors> ofRoot, Activity process) {
     return new ReplicaOptions(
-        limits, memory, clock, registry, panic, features, observer, drives, ofRoot);
+        limits, memory, clock, registry, panic, features, observer, drives, ofRoot, process);
   }
 
   /** Returns the options of the data partition's replica in this folder. It exports no metrics. */
@@ -65,6 +68,7 @@ record ReplicaOptions(
         features,
         observer,
         drives,
-        Optional.empty());
+        Optional.empty(),
+        activity);
   }
 }

@@ -33,6 +33,7 @@ import ninebark.metadata.raft.revert.ReplicaResync;
 import ninebark.metadata.raft.routing.PartitionedIndex;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.Failures;
@@ -161,10 +162,19 @@ public final class SelfRepairingIndex
       DrivePositions drives)
       throws IOException {
     return open(
-        path, replicaMode, config, memory, clock, registry, panic, drives, Optional.empty());
+        path,
+        replicaMode,
+        config,
+        memory,
+        clock,
+        registry,
+        panic,
+        drives,
+        Optional.empty(),
+        Activity.constant());
   }
 
-  /** Opens the replica of a member whose disks can also hold mirrors. */
+  /** Opens the replica of a server, whose workers learn of each change through the activity. */
   public static SelfRepairingIndex open(
       Path path,
       ReplicaMode replicaMode,
@@ -174,7 +184,8 @@ public final class SelfRepairingIndex
       MeterRegistry registry,
       Consumer<Throwable> panic,
       DrivePositions drives,
-      Optional<MemberMirrors> mirrors)
+      Optional<MemberMirrors> mirrors,
+      Activity activity)
       throws IOException {
     Consumer<Throwable> recordingPanic =
         failure -> {
@@ -186,7 +197,7 @@ public final class SelfRepairingIndex
             path,
             replicaMode,
             new ReplicaOptions(config, memory, clock, registry, recordingPanic, drives)
-                .with(mirrors));
+                .with(mirrors, activity));
     var index = new SelfRepairingIndex(opening, panic);
     if (!(replicaMode instanceof ReplicaMode.Standalone)) {
       index.repairLoop.start();
@@ -452,6 +463,11 @@ public final class SelfRepairingIndex
   @Override
   public <R> R query(Query<R> query) throws IOException {
     return withReplica(index -> index.query(query));
+  }
+
+  @Override
+  public Activity activity() {
+    return opening.options.activity();
   }
 
   @Override

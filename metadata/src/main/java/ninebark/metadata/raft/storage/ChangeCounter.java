@@ -6,6 +6,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Report;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.state.Draft;
+import ninebark.storagenode.background.Activity;
 
 /**
  * Counts the applied commands whose effect a recovery from an older snapshot would miss. The
@@ -17,6 +18,13 @@ public final class ChangeCounter {
   /** The start differs from that of any replica which this process has opened before. */
   private final AtomicLong count = new AtomicLong(System.nanoTime());
 
+  private volatile Activity activity = Activity.constant();
+
+  /** Reports all further entries to a process. Housekeeping does not keep that process awake. */
+  public void reportTo(Activity process) {
+    activity = process;
+  }
+
   /** Counts the commands of an entry, once its changes are written. */
   public void add(List<Command<?>> commands, Draft changes) {
     int added = 0;
@@ -25,6 +33,11 @@ public final class ChangeCounter {
     }
     // Deleted parts count as referenced until garbage collection has removed their rows.
     count.addAndGet(added == 0 && changes.isChanged(Family.PARTS) ? 1 : added);
+    if (added > 0) {
+      activity.noteDemand();
+    } else {
+      activity.noteChange();
+    }
   }
 
   public long get() {

@@ -28,6 +28,7 @@ import ninebark.metadata.raft.client.RemoteIndex;
 import ninebark.metadata.raft.revert.DrivePositions;
 import ninebark.metadata.raft.revert.ReplicaResync;
 import ninebark.metadata.raft.transport.IndexTransport;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
@@ -93,7 +94,8 @@ public final class TestGroup implements AutoCloseable {
                 features,
                 splits,
                 DrivePositions.none(),
-                Optional.empty()));
+                Optional.empty(),
+                Activity.constant()));
     running.put(id, index);
     return index;
   }

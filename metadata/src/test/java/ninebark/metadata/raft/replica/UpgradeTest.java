@@ -17,6 +17,7 @@ import ninebark.metadata.raft.Features;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.revert.DrivePositions;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,7 +51,8 @@ class UpgradeTest {
             release,
             _ -> {},
             DrivePositions.none(),
-            Optional.empty()));
+            Optional.empty(),
+            Activity.constant()));
   }
 
   private static Reply enableVersioning(RaftIndex index) throws IOException {
