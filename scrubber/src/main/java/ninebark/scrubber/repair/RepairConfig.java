@@ -76,6 +76,14 @@ public record RepairConfig(
     }
   }
 
+  /**
+   * Returns the part of the full rate of a rebuild on which the nines may count. Their margin
+   * covers pauses for half of the time, but no longer pauses.
+   */
+  public double countedShare() {
+    return Math.min(1, 2 * busySharePercent / 100.0);
+  }
+
   /** Returns the same limits with another grace period. */
   public RepairConfig withGrace(Duration other) {
     return new RepairConfig(other, networkFaultPercent, repairsAtOnce, busySharePercent, internal);

@@ -4,8 +4,11 @@ import java.time.Duration;
 import ninebark.storagenode.file.DeviceClass;
 
 /**
- * The time for which the shards of a failed drive are missing. The whole rebuild counts for each
- * shard, although most are back sooner.
+ * The time for which the shards of a failed drive are missing.
+ *
+ * <p>The whole rebuild at full speed counts for each shard, although the average shard is back
+ * after half of it. That margin covers busy clients. They halve the rate only while a stripe lacks
+ * a single shard, and a stripe that lacks more is repaired without pauses.
  *
  * @param detection the time until the drive counts as failed
  * @param replacement the wait for a new drive; zero if other disks take over
@@ -37,13 +40,12 @@ public record MissingTime(
   }
 
   /**
-   * Returns the rate at which one drive reads or writes for a rebuild beside busy clients, for a
-   * store that has measured none. In a cluster, many drives share a rebuild: see {@link
-   * RebuildRate}.
+   * Returns the rate at which one drive is rebuilt at full speed, for a store that has measured
+   * none. In a cluster, many drives share a rebuild: see {@link RebuildRate}.
    */
   public static double assumedBytesPerSecond(DeviceClass deviceClass) {
     return switch (deviceClass) {
-      case HDD -> 60e6;
+      case HDD -> 150e6;
       case FLASH -> 100e6;
     };
   }

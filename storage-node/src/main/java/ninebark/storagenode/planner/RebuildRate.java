@@ -37,6 +37,12 @@ public record RebuildRate(
 
   private static final double SHARE_OF_ALL_DRIVES = 0.65;
 
+  /**
+   * The rate of a hard disk that shares a rebuild with many others. It needs a seek or a sync for
+   * each shard, and leaves half of its time to clients.
+   */
+  private static final double SHARING_HDD_BYTES_PER_SECOND = 60e6;
+
   /** Returns the rates of some disks of a cluster, with the links that the configuration names. */
   public static RebuildRate of(
       DeviceClass deviceClass, List<DiskLocation> disks, DurabilityConfig config) {
@@ -90,12 +96,14 @@ public record RebuildRate(
   }
 
   private double rate(Scheme scheme, double writingDrives, double writingNodes, double allDrives) {
-    double drive = MissingTime.assumedBytesPerSecond(deviceClass);
+    double alone = MissingTime.assumedBytesPerSecond(deviceClass);
+    double sharing = deviceClass == DeviceClass.HDD ? SHARING_HDD_BYTES_PER_SECOND : alone;
+    double stripesAtOnce = Math.max(1, allDrives) / (scheme.k() + 1);
     double ofDrives =
-        Math.min(
-                Math.max(1, SHARE_OF_WRITERS * writingDrives),
-                SHARE_OF_ALL_DRIVES * Math.max(1, allDrives) / (scheme.k() + 1))
-            * drive;
+        Math.max(
+            Math.min(1, stripesAtOnce) * alone,
+            Math.min(SHARE_OF_WRITERS * writingDrives, SHARE_OF_ALL_DRIVES * stripesAtOnce)
+                * sharing);
     return Math.min(ofDrives, overLinks(scheme, writingNodes));
   }
 

@@ -162,14 +162,14 @@ class ClusterCodesTest {
   @Test
   void the_rate_of_a_rebuild_is_that_of_the_drives_or_of_the_links() {
     var scheme = Scheme.rs(7, 5);
-    // Three machines: the 23 other drives read seven bytes and write one for each rebuilt byte.
+    // Three machines have too few drives to be faster than a single new drive.
     assertThat(new RebuildRate(DeviceClass.HDD, 24, 3, 3, 10e9).ofDrive(scheme))
-        .isCloseTo(112e6, within(1e6));
+        .isCloseTo(150e6, within(1e6));
     // The machine that writes receives a byte from each other AZ, over 45 % of its link.
     assertThat(new RebuildRate(DeviceClass.HDD, 24, 3, 3, 1e9).ofDrive(scheme)).isEqualTo(28.125e6);
     // In a large cluster, a drive writes each of the twelve positions.
     var large = new RebuildRate(DeviceClass.HDD, 7200, 300, 3, 25e9);
     assertThat(large.ofDrive(scheme)).isCloseTo(240e6, within(1e6));
-    assertThat(large.ofNewDrive(scheme)).isEqualTo(60e6);
+    assertThat(large.ofNewDrive(scheme)).isEqualTo(150e6);
   }
 }

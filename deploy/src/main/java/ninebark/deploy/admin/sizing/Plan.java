@@ -564,15 +564,16 @@ public final class Plan {
   }
 
   private double besideClients(double assumedBytesPerSecond) {
-    double ofDrives =
-        rebuiltBytes() / driveSeconds(rebuild(), config.repair().busySharePercent() / 100.0);
+    double ofDrives = rebuiltBytes() / driveSeconds(rebuild(), 1);
     // Each other AZ that has sources sends one byte for each rebuilt byte.
     int senders = Math.min(store.azCount() - 1, costs.longTerm().k());
     double ofAzs =
         senders == 0
             ? Double.POSITIVE_INFINITY
             : network.azBytesPerSecond() * Math.max(0, 1 - clientAzShare()) / senders;
-    double share = MissingTime.shareOfRate(store.deviceClass(), costs.shardBytes());
+    double share =
+        config.repair().countedShare()
+            * MissingTime.shareOfRate(store.deviceClass(), costs.shardBytes());
     return Math.clamp(Math.min(ofDrives, ofAzs), 1, Math.max(1, share * assumedBytesPerSecond));
   }
 

@@ -20,6 +20,7 @@ import ninebark.scrubber.rebalance.RebalanceConfig;
 import ninebark.scrubber.repair.RepairConfig;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.planner.DurabilityConfig;
 import ninebark.storagenode.planner.PlannerConfig;
@@ -153,11 +154,14 @@ public record NinebarkConfig(
   }
 
   /**
-   * Returns the mean time from the failure of a drive until it counts as failed. If an idle store
-   * lets its drives sleep, only the next pass of the scrub notices the failure.
+   * Returns the time from the failure of a drive until it counts as failed. An idle store probes
+   * its drives once an hour. If it lets its drives sleep, only the next pass of the scrub notices
+   * the failure.
    */
   public Duration failureDetectionTime() {
-    return repair.grace().plus(disk.sleep() ? scrub.hddInterval().dividedBy(2) : Duration.ZERO);
+    return repair
+        .grace()
+        .plus(disk.sleep() ? scrub.hddInterval().dividedBy(2) : Activity.CHECK_INTERVAL);
   }
 
   /** Returns the configuration with other sizes of buffers and caches. */
@@ -253,7 +257,7 @@ public record NinebarkConfig(
         durability,
         deviceClasses,
         disk.capacityBytes().orElse(Long.MAX_VALUE),
-        repair.grace(),
+        failureDetectionTime(),
         Map.of(DeviceClass.FLASH, scrub.flashInterval(), DeviceClass.HDD, scrub.hddInterval()));
   }
 
