@@ -21,8 +21,8 @@ public interface Packs {
   int MAX_SOURCE_GROUPS = 128;
 
   /**
-   * Packs whose blobs have this length are never merged with others. An upload that is longer
-   * writes packs of its own, which should not be copied again.
+   * The length that separates small data from large data. An object or part that is longer gets
+   * packs of its own, which are erased with it. So packs of this length are never merged.
    */
   int SMALL_BYTES = 4 << 20;
 

@@ -154,7 +154,7 @@ class PackedDisksTest {
   @Test
   void a_download_goes_on_when_its_object_is_packed_and_the_old_stripes_are_erased()
       throws Exception {
-    try (var store = start(disks(4) + NO_GRACE + TestStore.STRIPES_ONLY);
+    try (var store = start(NO_GRACE + TestStore.STRIPES_ONLY);
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
       objects.put(s3, 32 << 20);

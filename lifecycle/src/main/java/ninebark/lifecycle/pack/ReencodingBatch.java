@@ -41,7 +41,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Re-encodes some pages of a bucket's versions: collects the extents that are not yet in a pack of
  * their class, and packs them. The longer bodies that are still in the index move into packs too.
- * Only a change of compression rewrites a version by itself first.
+ * The stripes of a large object stay if packs would gain little. Only a change of compression
+ * rewrites a version by itself first.
  *
  * <p>Threads: one.
  */
@@ -50,6 +51,12 @@ final class ReencodingBatch {
 
   /** Progress is saved after about this many bytes. */
   static final long MAX_BYTES = 4L << 30;
+
+  /** Shards of this length are as long as those of a part of 5 MiB in the widest default code. */
+  private static final int LONG_SHARD_BYTES = 512 << 10;
+
+  /** A stripe with longer shards has all its data shards, unless it was shortened. */
+  private static final int SHORT_SHARD_BYTES = 64 << 10;
 
   private final Index index;
   private final Stripes stripes;
@@ -81,9 +88,26 @@ final class ReencodingBatch {
   private long bytes;
 
   /** The groups of a stripe kind. */
-  private record Destination(Set<GroupId> groups, Packer packer, BodyPacker bodies) {
+  private record Destination(
+      Set<GroupId> groups, int dataShardCount, Packer packer, BodyPacker bodies) {
     boolean lacks(Extent extent) {
       return !groups.contains(extent.group());
+    }
+
+    /** Returns true if an extent has another code, or is a shortened stripe. */
+    boolean mustMove(Extent extent) {
+      return lacks(extent)
+          || (!isPacked(extent)
+              && extent.storedDataShardCount() < dataShardCount
+              && extent.shardBytes() > SHORT_SHARD_BYTES);
+    }
+
+    /** Returns true if the extents have their final code, and all but the last have long shards. */
+    boolean isFinal(List<Extent> extents) {
+      return extents.stream().noneMatch(this::mustMove)
+          && extents.reversed().stream()
+              .skip(1)
+              .allMatch(extent -> isPacked(extent) || extent.shardBytes() >= LONG_SHARD_BYTES);
     }
   }
 
@@ -288,6 +312,9 @@ final class ReencodingBatch {
       Version version, VersionExtents.Holder holder, ExtentReference.ReferencedExtents row)
       throws IOException {
     var destination = destination(version.kind);
+    if (version.length > Packs.SMALL_BYTES && destination.isFinal(version.onDisks(row))) {
+      return false;
+    }
     long before = bytes;
     for (var extent : version.onDisks(row)) {
       boolean isDue = !isPacked(extent) || (version.isCovered && destination.lacks(extent));
@@ -311,13 +338,14 @@ final class ReencodingBatch {
           var target = Packs.Target.of(map.groups(kind), false);
           return new Destination(
               Set.copyOf(target.groups()),
+              kind.scheme().k(),
               new Packer(index, stripes, target, throttle, _ -> {}),
               new BodyPacker(index, stripes, bucket.id(), target, throttle));
         });
   }
 
   private void flush(Destination destination) throws InterruptedIOException {
-    if (!succeeds(() -> destination.packer.flush(destination::lacks))) {
+    if (!succeeds(() -> destination.packer.flush(destination::mustMove))) {
       failedDestinations.add(destination);
     }
   }

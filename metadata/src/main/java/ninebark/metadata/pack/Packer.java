@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -15,6 +16,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import ninebark.metadata.Command;
 import ninebark.metadata.ExtentReference;
 import ninebark.metadata.Index;
@@ -33,6 +35,9 @@ import ninebark.storagenode.failure.Failures;
  * command replaces the old extents. A crash before that command leaves an orphan, a crash after it
  * garbage. In a cluster the storage nodes write the packs, and this class only chooses their blobs
  * and commits them.
+ *
+ * <p>Only small objects share packs. The extents of a {@linkplain Packs#SMALL_BYTES large} object
+ * get packs of their own, whatever the reason of their move, so compaction never copies them again.
  *
  * <p>Threads: one caller. Packs are pipelined: the blobs of the next pack are read while the
  * previous pack is verified and committed; {@link Packs} limits their memory.
@@ -93,7 +98,7 @@ public final class Packer {
     sources.clear();
     bytes = 0;
     var all = new ArrayList<List<Source>>();
-    for (var some : byPartition.values()) {
+    for (var some : byPartition.values().stream().flatMap(Packer::separateLarge).toList()) {
       var packs = split(inDiskOrder(some), Source::extent, stripes.packs().capacity(target));
       if (some.stream().map(Source::extent).anyMatch(mustMove)
           || packs.size()
@@ -102,6 +107,33 @@ public final class Packer {
       }
     }
     writeAll(all);
+  }
+
+  /** Returns the sources of each large object, and those of all small objects together. */
+  private static Stream<List<Source>> separateLarge(List<Source> sources) {
+    // Copies share their extents, and each extent counts for the first object that has it.
+    var objects = new HashMap<Extent, Object>();
+    sources.forEach(source -> objects.putIfAbsent(source.extent, objectOf(source)));
+    var lengths = new HashMap<Object, Long>();
+    objects.forEach(
+        (extent, object) -> lengths.merge(object, (long) extent.storedLength(), Long::sum));
+    return sources.stream()
+        .collect(
+            Collectors.groupingBy(
+                source ->
+                    Optional.of(objects.get(source.extent))
+                        .filter(object -> lengths.get(object) >= Packs.SMALL_BYTES),
+                LinkedHashMap::new,
+                Collectors.toList()))
+        .values()
+        .stream();
+  }
+
+  /** Returns a key that is equal for the extents of one object, in all its parts. */
+  private static Object objectOf(Source source) {
+    return source.reference instanceof ExtentReference.PartReference(long content, int _)
+        ? content
+        : source.reference;
   }
 
   /**
@@ -121,10 +153,7 @@ public final class Packer {
   /** Returns a key that is equal for extents that are read one after the other. */
   private static Object unit(Source source) {
     return switch (source.extent.location()) {
-      case Extent.OwnStripe _, Extent.Remote _ ->
-          source.reference instanceof ExtentReference.PartReference(long content, int _)
-              ? content
-              : source.reference;
+      case Extent.OwnStripe _, Extent.Remote _ -> objectOf(source);
       case Extent.InPack _ -> source.extent.stripe();
     };
   }
@@ -140,8 +169,8 @@ public final class Packer {
     var byExtent =
         sources.stream()
             .collect(Collectors.groupingBy(extentOf, LinkedHashMap::new, Collectors.toList()));
-    long total = byExtent.keySet().stream().mapToLong(Extent::storedLength).sum();
-    long even = Math.ceilDiv(total, Math.ceilDiv(total, capacity));
+    long left = byExtent.keySet().stream().mapToLong(Extent::storedLength).sum();
+    long even = capacity;
     var packs = new ArrayList<List<S>>();
     var groups = new HashSet<GroupId>();
     long filled = capacity;
@@ -155,12 +184,15 @@ public final class Packer {
         if (isFull || packs.getLast().size() == Packs.MAX_BLOBS) {
           packs.add(new ArrayList<>());
           groups.clear();
+          // The rest is divided again, so that the last pack is not short.
+          even = Math.ceilDiv(left, Math.ceilDiv(left, capacity));
           filled = length;
           isFull = false;
         }
         packs.getLast().add(source);
         groups.add(blob.getKey().group());
       }
+      left -= length;
     }
     return packs;
   }
