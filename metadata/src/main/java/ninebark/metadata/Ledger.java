@@ -189,6 +189,11 @@ public final class Ledger {
       return RANKS - (int) (RANKS * deletedShare);
     }
 
+    /** Returns the share that is deleted at least, for a pack of this rank. */
+    public double leastDeletedShare() {
+      return Math.max(0, (double) (RANKS - rank) / RANKS);
+    }
+
     /** Returns the entries that a stripe has in the queue. */
     public static List<QueuedPack> of(Stripe stripe) {
       var entries = new ArrayList<QueuedPack>();

@@ -123,6 +123,8 @@ final class StoreWorkers {
                 core.disks()::status,
                 transitions::throttleFor,
                 compaction,
+                clock,
+                config.lifecycle(),
                 meters));
     garbageCollector =
         resources.add(

@@ -82,7 +82,7 @@ class PlanCommandTest {
             .orElseThrow();
 
     assertThat(run(example))
-        .contains("RS(5,3)", "after a day RS(4,4)", "the drives are 80 % full")
+        .contains("RS(5,3)", "after a day RS(4,4)", "the drives are 90 % full")
         .endsWith("Everything fits. exit 0");
   }
 
@@ -192,7 +192,7 @@ class PlanCommandTest {
     assertThat(run(EIGHT_DRIVES + "--objects 9M --uploads-per-day 0 --config " + config))
         .contains(
             "RS(6,2)",
-            "usable space 96 TB",
+            "usable space 108 TB",
             "'scrub' is due every 24 h",
             "below its goal of 11 nines");
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
@@ -17,6 +18,7 @@ import ninebark.deploy.admin.sizing.WorkCosts;
 import ninebark.erasure.Scheme;
 import ninebark.lifecycle.pack.CompactionProgress;
 import ninebark.lifecycle.pack.PackCompactor;
+import ninebark.lifecycle.rules.LifecycleConfig;
 import ninebark.lifecycle.rules.TransitionWorker;
 import ninebark.metadata.Command;
 import ninebark.metadata.ForwardingIndex;
@@ -182,6 +184,8 @@ class ClusterPackingTest {
               cluster::status,
               _ -> Packs.Throttle.NONE,
               new CompactionProgress(),
+              InstantSource.system(),
+              LifecycleConfig.DEFAULT,
               new SimpleMeterRegistry())) {
         compactor.request();
         compactor.start(() -> true);

@@ -253,6 +253,7 @@ final class PackingCluster implements DiskTasks, AutoCloseable {
             () -> now,
             CONFIG,
             new SimpleMeterRegistry());
+    worker.measureBacklog();
     boolean hasMore = true;
     while (hasMore) {
       hasMore = worker.runOnce();

@@ -35,14 +35,13 @@ class PacksTest {
       assertThat(store.reencode("STANDARD").get("reencodedVersions").asInt()).isZero();
 
       objects.delete(s3, number -> number % 4 != 0);
-      Await.await(TIMEOUT, () -> deletedBytes(store) > 0);
+      // The end of a re-encoding saves the test the minute until compaction looks by itself.
+      store.reencode("STANDARD");
       Await.await(
           TIMEOUT,
-          () -> {
-            store.reencode("STANDARD");
-            return deletedBytes(store) < objects.bytes()
-                && store.pages().metric("ninebark_pack_compaction_bytes_total") > 0;
-          });
+          () ->
+              store.pages().metric("ninebark_pack_compaction_bytes_total") > 0
+                  && deletedBytes(store) < objects.bytes());
 
       objects.check(s3);
     }

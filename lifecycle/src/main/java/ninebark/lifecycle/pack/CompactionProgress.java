@@ -8,10 +8,9 @@ import ninebark.storagenode.Deadline;
  * Says whether the {@link PackCompactor} may soon free space, so that an upload to full disks knows
  * whether to wait.
  *
- * <p>The compactor finds deleted blobs only by a search over all packs. So waiting is worthwhile
- * while a search is due, and while the packs that the last search has found are being rewritten.
- * Both end after {@link #STALL_TIME} without progress, so that no upload waits for a compactor that
- * is stuck.
+ * <p>The compactor finds deleted blobs only by a search. So waiting is worthwhile while a search is
+ * due, and while the packs that the last search has found are being rewritten. Both end after
+ * {@link #STALL_TIME} without progress, so that no upload waits for a compactor that is stuck.
  *
  * <p>Threads: safe.
  */

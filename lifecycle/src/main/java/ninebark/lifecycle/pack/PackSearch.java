@@ -2,124 +2,88 @@ package ninebark.lifecycle.pack;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Set;
-import java.util.function.Consumer;
-import java.util.function.DoubleSupplier;
-import java.util.function.IntSupplier;
-import java.util.stream.Gatherers;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import ninebark.metadata.Index;
 import ninebark.metadata.Ledger;
+import ninebark.metadata.Ledger.QueuedPack;
 import ninebark.metadata.PackUse;
 import ninebark.metadata.Query;
+import ninebark.metadata.pack.PackRewrite;
 import ninebark.storagenode.GroupId;
-import ninebark.storagenode.StripeId;
 
 /**
- * The source from which a round of compaction learns of deleted data in packs.
+ * The source from which compaction learns how much of the packs is deleted, and which packs are the
+ * emptiest. A blob counts as deleted at once, also during its grace time.
  *
- * <ul>
- *   <li>An index with one partition has the totals and the queue of the {@link Ledger}.
- *   <li>In a split index, each partition's ledger takes the blobs that another partition references
- *       for deleted. So the packs are listed, one {@link Window} in each round.
- * </ul>
+ * <p>An index with one partition has both answers in its {@link Ledger}. In a split index, each
+ * partition takes the blobs that another partition references for deleted, so a {@link Scan} must
+ * find the same answers.
  */
 sealed interface PackSearch {
   /** The stored length of the blobs of some packs, and the part of it that is deleted. */
   record Sums(long blobBytes, long deletedBytes) {
     static final Sums ZERO = new Sums(0, 0);
 
+    static Sums of(List<Ledger.GroupTotal> totals, Predicate<GroupId> groups) {
+      return totals.stream()
+          .filter(total -> groups.test(total.group()))
+          .map(total -> new Sums(total.blobBytes(), total.deletedBytes()))
+          .reduce(ZERO, Sums::plus);
+    }
+
     Sums plus(Sums other) {
       return new Sums(blobBytes + other.blobBytes, deletedBytes + other.deletedBytes);
     }
   }
 
-  /**
-   * @param byGroup the sums of the packs that are not emptied
-   * @param stillEmptied the emptied packs that garbage collection has not changed yet
-   */
-  record Census(Map<GroupId, Sums> byGroup, Set<PackUse> stillEmptied) {
-    private void add(PackUse use, Set<PackUse> emptied) {
-      if (emptied.contains(use)) {
-        stillEmptied.add(use);
-      } else {
-        byGroup.merge(
-            use.pack().group(), new Sums(use.blobBytes(), use.deletedBytes()), Sums::plus);
-      }
-    }
-  }
+  Sums sums(Predicate<GroupId> groups);
 
   /**
-   * @param after the end of the previous window, if there is one
-   * @param windowPacks the number of packs in a window
+   * Visits the packs of some groups that have one of these {@linkplain QueuedPack ranks}, the
+   * emptiest first, until the visitor returns false.
    */
-  static PackSearch of(Index index, Optional<StripeId> after, int windowPacks) throws IOException {
-    return index.query(new Query.ReadLedgerStatus()).isSplit()
-        ? Window.read(index, after, windowPacks)
-        : new InLedger(index.partitions().getFirst());
-  }
-
-  /** Returns the pack behind which the next round continues; empty if no pack is left. */
-  default Optional<StripeId> resumeAfter() {
-    return Optional.empty();
-  }
-
-  /**
-   * @param emptied packs whose blobs were moved, as they were listed then
-   */
-  Census count(Set<PackUse> emptied) throws IOException;
-
-  /**
-   * Visits the packs that may be worth rewriting; a pack may be visited twice.
-   *
-   * @param deletedLimit returns the deleted share above which packs are still wanted, up to 1
-   * @param includesSmall true if small packs are wanted too
-   */
-  void forEach(DoubleSupplier deletedLimit, boolean includesSmall, Consumer<PackUse> visitor)
+  void visit(Set<GroupId> groups, int firstRank, int lastRank, Predicate<PackUse> visitor)
       throws IOException;
 
-  /** Reads the emptiest packs first, and stops when the others are not wanted. */
-  record InLedger(Index partition) implements PackSearch {
+  /** Reads the queue of the only partition. */
+  record InLedger(Index partition, List<Ledger.GroupTotal> totals) implements PackSearch {
     private static final int PAGE = 250;
 
     @Override
-    public Census count(Set<PackUse> emptied) throws IOException {
-      var byGroup = new HashMap<GroupId, Sums>();
-      for (var total : partition.query(new Query.ReadLedgerTotals()).groups()) {
-        byGroup.merge(total.group(), new Sums(total.blobBytes(), total.deletedBytes()), Sums::plus);
-      }
-      var stillEmptied = new HashSet<PackUse>();
-      for (var ids :
-          emptied.stream().map(PackUse::id).gather(Gatherers.windowFixed(PAGE)).toList()) {
-        stillEmptied.addAll(partition.query(new Query.FindPacks(ids)));
-      }
-      stillEmptied.retainAll(emptied);
-      return new Census(byGroup, stillEmptied);
+    public Sums sums(Predicate<GroupId> groups) {
+      return Sums.of(totals, groups);
     }
 
     @Override
-    public void forEach(
-        DoubleSupplier deletedLimit, boolean includesSmall, Consumer<PackUse> visitor)
+    public void visit(Set<GroupId> groups, int firstRank, int lastRank, Predicate<PackUse> visitor)
         throws IOException {
-      visit(0, () -> Ledger.QueuedPack.rankOf(deletedLimit.getAsDouble()), visitor);
-      if (includesSmall) {
-        visit(Ledger.QueuedPack.SMALL_RANK, () -> Ledger.QueuedPack.SMALL_RANK, visitor);
-      }
-    }
-
-    private void visit(int firstRank, IntSupplier lastRank, Consumer<PackUse> visitor)
-        throws IOException {
-      Optional<Ledger.QueuedPack> after = Optional.empty();
+      Optional<QueuedPack> after = Optional.empty();
       do {
-        var page =
-            partition.query(new Query.ListQueuedPacks(firstRank, lastRank.getAsInt(), after, PAGE));
-        if (!page.isEmpty()) {
-          var ids = page.stream().map(entry -> entry.position().stripe()).toList();
-          partition.query(new Query.FindPacks(ids)).forEach(visitor);
+        var page = partition.query(new Query.ListQueuedPacks(firstRank, lastRank, after, PAGE));
+        var wanted =
+            page.stream().filter(entry -> groups.contains(entry.position().group())).toList();
+        var ids = wanted.stream().map(entry -> entry.position().stripe()).toList();
+        var shares =
+            wanted.stream()
+                .collect(
+                    Collectors.toMap(
+                        entry -> entry.position().stripe(), QueuedPack::leastDeletedShare));
+        for (var use : partition.query(new Query.FindPacks(ids))) {
+          // The reference count still includes the blobs that are in their grace time.
+          long liveBytes =
+              Math.min(
+                  use.referencedBytes(), (long) ((1 - shares.get(use.id())) * use.blobBytes()));
+          if (!visitor.test(new PackUse(use.pack(), use.blobBytes(), liveBytes))) {
+            return;
+          }
         }
         after = page.size() < PAGE ? Optional.empty() : Optional.of(page.getLast());
       } while (after.isPresent());
@@ -127,46 +91,78 @@ sealed interface PackSearch {
   }
 
   /**
-   * Some packs of similar age. The limits of {@link CompactionPlan} apply to each window by itself,
-   * and so to the whole store as well, without any totals of it.
+   * A pass over the ledgers of all partitions. It only reads, and keeps about as many packs as one
+   * {@link PackRewrite} takes. Threads: one.
    */
-  record Window(Index index, List<PackUse> packs, Optional<StripeId> resumeAfter)
-      implements PackSearch {
+  final class Scan implements PackSearch {
     private static final int PAGE = 1_000;
 
-    static Window read(Index index, Optional<StripeId> after, int count) throws IOException {
-      var packs = new ArrayList<PackUse>();
-      var last = after;
-      while (packs.size() < count) {
-        int limit = Math.min(PAGE, count - packs.size());
-        var page = index.query(new Query.ListPacks(last, limit));
-        packs.addAll(page);
-        if (page.size() < limit) {
-          return new Window(index, packs, Optional.empty());
+    private record Ranked(int rank, PackUse use) {}
+
+    private static final Comparator<Ranked> EMPTIEST_FIRST = Comparator.comparingInt(Ranked::rank);
+
+    private final int packsPerGroup;
+    private final Map<GroupId, Sums> sums = new HashMap<>();
+    private final Map<GroupId, PriorityQueue<Ranked>> emptiest = new HashMap<>();
+    private final List<Ranked> small = new ArrayList<>();
+    private Optional<Ledger.Position> cursor = Optional.empty();
+
+    Scan(List<Ledger.GroupTotal> totals) {
+      long groupCount =
+          totals.stream()
+              .filter(total -> total.deletedBytes() > 0)
+              .map(Ledger.GroupTotal::group)
+              .distinct()
+              .count();
+      packsPerGroup = Math.ceilDiv(PackRewrite.MAX_PACKS, (int) Math.max(1, groupCount));
+    }
+
+    /** Reads the next page, and returns true if it was the last. */
+    boolean advance(Index index) throws IOException {
+      var page = index.query(new Query.ListStripes(cursor, PAGE));
+      page.forEach(this::add);
+      return page.isEmpty();
+    }
+
+    private void add(Ledger.Stripe stripe) {
+      cursor = Optional.of(stripe.position());
+      var group = stripe.extent().group();
+      sums.merge(group, new Sums(stripe.blobBytes(), stripe.deletedBytes()), Sums::plus);
+      for (var entry : QueuedPack.of(stripe)) {
+        var pack =
+            new Ranked(
+                entry.rank(),
+                new PackUse(stripe.extent(), stripe.blobBytes(), stripe.referencedBytes()));
+        if (entry.rank() != QueuedPack.SMALL_RANK) {
+          var kept =
+              emptiest.computeIfAbsent(group, _ -> new PriorityQueue<>(EMPTIEST_FIRST.reversed()));
+          kept.add(pack);
+          if (kept.size() > packsPerGroup) {
+            kept.remove();
+          }
+        } else if (small.size() < PackRewrite.MAX_PACKS) {
+          small.add(pack);
         }
-        last = Optional.of(page.getLast().id());
       }
-      return new Window(index, packs, last);
     }
 
     @Override
-    public Census count(Set<PackUse> emptied) throws IOException {
-      var census = new Census(new HashMap<>(), new HashSet<>());
-      var elsewhere = new HashMap<StripeId, PackUse>();
-      emptied.forEach(use -> elsewhere.put(use.id(), use));
-      for (var use : packs) {
-        census.add(use, emptied);
-        elsewhere.remove(use.id());
-      }
-      Query.FindKnownStripes.inPages(index, elsewhere.keySet())
-          .forEach(id -> census.stillEmptied.add(elsewhere.get(id)));
-      return census;
+    public Sums sums(Predicate<GroupId> groups) {
+      return sums.keySet().stream().filter(groups).map(sums::get).reduce(Sums.ZERO, Sums::plus);
     }
 
     @Override
-    public void forEach(
-        DoubleSupplier deletedLimit, boolean includesSmall, Consumer<PackUse> visitor) {
-      packs.forEach(visitor);
+    public void visit(
+        Set<GroupId> groups, int firstRank, int lastRank, Predicate<PackUse> visitor) {
+      var packs = new ArrayList<>(small);
+      emptiest.values().forEach(packs::addAll);
+      packs.removeIf(pack -> pack.rank < firstRank || pack.rank > lastRank);
+      packs.sort(EMPTIEST_FIRST);
+      for (var pack : packs) {
+        if (groups.contains(pack.use.pack().group()) && !visitor.test(pack.use)) {
+          return;
+        }
+      }
     }
   }
 }

@@ -57,8 +57,8 @@ import org.slf4j.LoggerFactory;
 public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReencodingWorker.class);
 
-  /** Interval for finding re-encodings that were started through another gateway. */
-  private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+  /** The least pause after a round without work. */
+  private static final Duration PAUSE = Duration.ofSeconds(2);
 
   /** The queue is served this many times a day. More runs would write more small packs. */
   public static final int RUNS_PER_DAY = 24;
@@ -130,7 +130,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
    */
   public void start(BooleanSupplier isBackgroundLeader) {
     this.isBackgroundLeader = isBackgroundLeader;
-    loop.start();
+    loop.start(index.activity());
   }
 
   /**
@@ -166,7 +166,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
   }
 
   /** Reads the backlog from the index, which every gateway needs for its nines. */
-  void measureBacklog() throws IOException {
+  public void measureBacklog() throws IOException {
     var day = config.dayLength();
     var queued = queue.oldest().map(oldest -> oldest.plus(day));
     // The walk for some versions is due a day after the last complete walk, which covered those
@@ -227,23 +227,28 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
     return remote.names().stream().anyMatch(remote::isRemote);
   }
 
-  /** Starts a run of the queue if something is due, and once a day for the compaction after it. */
+  /** Starts a run of the queue if something is due. */
   private void startQueuedRun() throws IOException {
     var next = start(Reencoding.QUEUED);
     var day = config.dayLength();
     var last = last(Reencoding.QUEUED);
-    var pause = last.map(run -> Duration.between(run.started(), next.started())).orElse(day);
+    var pause =
+        last.map(earlier -> Duration.between(earlier.started(), next.started())).orElse(day);
     boolean isDue = dueAt.filter(due -> !due.isAfter(next.started())).isPresent();
-    if (last.filter(run -> run.stage() == Stage.RUNNING).isEmpty()
-        && (pause.compareTo(day) >= 0 || (isDue && pause.compareTo(shortestPause()) >= 0))) {
-      index.submit(
-          new Command.SaveReencoding(next.between(Instant.EPOCH, next.started().minus(day))));
+    // A daily run finds the entries from a clock that was ahead, and clears an outdated failure.
+    boolean isUnfinished =
+        dueAt.isPresent() || last.filter(earlier -> !isComplete(earlier)).isPresent();
+    var run = next.between(Instant.EPOCH, next.started().minus(day));
+    if (last.filter(earlier -> earlier.stage() == Stage.RUNNING).isEmpty()
+        && pause.compareTo(shortestPause()) >= 0
+        && (isDue || (pause.compareTo(day) >= 0 && isUnfinished))) {
+      index.submit(new Command.SaveReencoding(run));
     }
   }
 
   /** With very short days, failing runs must not follow each other without any pause. */
   private Duration shortestPause() {
-    return Collections.max(List.of(config.dayLength().dividedBy(RUNS_PER_DAY), POLL_INTERVAL));
+    return Collections.max(List.of(config.dayLength().dividedBy(RUNS_PER_DAY), PAUSE));
   }
 
   /** Stops re-encoding a storage class after the current batch. */
@@ -263,8 +268,20 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
   private Duration runIfLeader() throws IOException {
     if (nextMeasurement.left().isZero()) {
       measureBacklog();
+    } else {
+      // The change that has caused this round may have queued a version.
+      var _ = loop.dueIn(nextMeasurement.left());
     }
-    return isBackgroundLeader.getAsBoolean() && runOnce() ? Duration.ZERO : POLL_INTERVAL;
+    if (!isBackgroundLeader.getAsBoolean()) {
+      return PAUSE;
+    }
+    if (runOnce()) {
+      return Duration.ZERO;
+    }
+    dueAt
+        .map(due -> Duration.between(clock.instant(), due))
+        .ifPresent(left -> loop.dueIn(left.isPositive() ? left : shortestPause()));
+    return PAUSE;
   }
 
   /**

@@ -3,10 +3,12 @@ package ninebark.lifecycle.garbage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import ninebark.lifecycle.pack.CompactionProgress;
 import ninebark.lifecycle.pack.PackCompactor;
+import ninebark.lifecycle.rules.LifecycleConfig;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
@@ -33,6 +35,8 @@ class NearlyFullDisksTest {
             _ -> FULL,
             _ -> Packs.Throttle.NONE,
             progress,
+            InstantSource.system(),
+            LifecycleConfig.DEFAULT,
             new SimpleMeterRegistry());
     try (compactor) {
       compactor.request();

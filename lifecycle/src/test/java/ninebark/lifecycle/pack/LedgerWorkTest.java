@@ -13,7 +13,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
@@ -23,18 +22,13 @@ import ninebark.metadata.AccountId;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
-import ninebark.metadata.ForwardingIndex;
 import ninebark.metadata.Garbage;
-import ninebark.metadata.Index;
-import ninebark.metadata.Ledger;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.ObjectLock;
-import ninebark.metadata.PackUse;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
-import ninebark.metadata.Report;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.fixture.ComputedIndex;
 import ninebark.metadata.fixture.ExpectedLedger;
@@ -157,14 +151,17 @@ class LedgerWorkTest {
       index.submit(new Command.RemoveGarbage(garbage.stream().map(Garbage::id).toList()));
     }
 
-    /** Runs one round of a compactor that no re-encoding has asked for. */
-    void compact(int fillPercent) throws IOException {
-      var _ = compactor(index, fillPercent).runIfDue();
+    /** Runs a compactor until it has seen that the deletions have paused. */
+    void compact() throws IOException {
+      var compactor = compactor();
+      var _ = compactor.runIfDue();
+      now = now.plus(CONFIG.interval());
+      var _ = compactor.runIfDue();
     }
 
-    PackCompactor compactor(Index seen, int fillPercent) {
+    PackCompactor compactor() {
       long size = 20L << 40;
-      long used = size / 100 * fillPercent;
+      long used = size / 2;
       var status =
           new DiskStatus(DiskState.UP, Optional.empty(), size, used, size - used, used, 0, 1, 0);
       var places =
@@ -173,23 +170,19 @@ class LedgerWorkTest {
               .map(disk -> new DiskLocation(disk, "node", "rack", "az", 1))
               .toList();
       return new PackCompactor(
-          seen,
+          index,
           stripes,
           () -> stripes.map().withDisks(places),
           _ -> status,
           _ -> Packs.Throttle.NONE,
           new CompactionProgress(),
+          () -> now,
+          CONFIG,
           new SimpleMeterRegistry());
     }
 
     GroupEvacuation evacuation() {
       return new GroupEvacuation(index, stripes, stripes::map, transitions, "STANDARD");
-    }
-
-    double deletedShare() {
-      var totals = index.query(new Query.ReadLedgerTotals()).groups();
-      return (double) totals.stream().mapToLong(Ledger.GroupTotal::deletedBytes).sum()
-          / (double) totals.stream().mapToLong(Ledger.GroupTotal::blobBytes).sum();
     }
   }
 
@@ -234,7 +227,7 @@ class LedgerWorkTest {
       IntStream.range(0, 39).forEach(i -> store.delete("new-" + i));
       store.collectGarbage();
       before = store.index.work().rows();
-      store.compact(70);
+      store.compact();
       compaction.add(store.index.work().rows() - before);
       assertThat(store.extent("new-39").stripe()).isNotEqualTo(pack);
     }
@@ -312,77 +305,6 @@ class LedgerWorkTest {
     store.later(Duration.ofHours(1));
     assertThat(store.isPacked("key")).isTrue();
     assertThat(store.reencodings.timeInUploadCode()).isEqualTo(DAY);
-  }
-
-  @Test
-  void in_a_split_index_each_new_leader_continues_the_search_of_compaction_where_it_was()
-      throws IOException {
-    var store = new Store(0);
-    store.putAll(300);
-    store.later(DAY);
-    IntStream.range(0, 300).filter(i -> i % 4 > 0).forEach(i -> store.delete("new-" + i));
-    store.collectGarbage();
-    int packCount = store.index.query(new Query.ListPacks(Optional.empty(), 1_000)).size();
-    var listed = new ArrayList<PackUse>();
-    var split =
-        new ForwardingIndex() {
-          @Override
-          public Index index() {
-            return store.index;
-          }
-
-          @Override
-          @SuppressWarnings("unchecked")
-          public <R> R query(Query<R> query) {
-            if (query instanceof Query.ListPacks list) {
-              listed.addAll(store.index.query(list));
-            }
-            var result = store.index.query(query);
-            return result instanceof Ledger.Status status ? (R) status.plus(status) : result;
-          }
-        };
-
-    var first = store.compactor(split, 50);
-    first.request();
-    var _ = first.runIfDue(3);
-    assertThat(listed).hasSize(3).hasSizeLessThan(packCount / 2);
-    while (!store.index.query(new Query.ListReports(Report.PROGRESS)).isEmpty()) {
-      var _ = store.compactor(split, 50).runIfDue(3);
-      assertThat(listed).extracting(PackUse::id).doesNotHaveDuplicates();
-    }
-    store.collectGarbage();
-
-    assertThat(store.deletedShare()).isZero();
-    assertThat(store.stripes.content(List.of(store.extent("new-4"))))
-        .isEqualTo(Store.body("new-4"));
-  }
-
-  @Test
-  void packs_keep_a_tenth_of_deleted_data_on_disks_that_are_80_percent_full() throws IOException {
-    var store = new Store(0);
-    store.putAll(600);
-    store.later(DAY);
-    var random = new Random(1);
-    var kept = new ArrayList<String>();
-    for (int i = 0; i < 600; i++) {
-      if (random.nextInt(10) < 3) {
-        store.delete("new-" + i);
-      } else {
-        kept.add("new-" + i);
-      }
-    }
-    store.collectGarbage();
-
-    store.compact(50);
-    assertThat(store.deletedShare()).isEqualTo((600 - kept.size()) / 600.0).isGreaterThan(0.2);
-    store.compact(80);
-    store.collectGarbage();
-    store.compact(80);
-    assertThat(store.deletedShare()).as("no more is copied than needed").isBetween(0.07, 0.1);
-    for (var key : kept) {
-      assertThat(store.stripes.content(List.of(store.extent(key)))).isEqualTo(Store.body(key));
-    }
-    ExpectedLedger.check(store.index);
   }
 
   @Test

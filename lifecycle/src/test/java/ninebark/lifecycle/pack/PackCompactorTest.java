@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import ninebark.erasure.Scheme;
+import ninebark.lifecycle.rules.LifecycleConfig;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
@@ -73,6 +75,8 @@ class PackCompactorTest {
           _ -> FULL,
           _ -> Packs.Throttle.NONE,
           progress,
+          InstantSource.system(),
+          LifecycleConfig.DEFAULT,
           new SimpleMeterRegistry());
   private BucketId bucket;
 

@@ -131,6 +131,12 @@ class ReencodingWorkerTest {
         new SimpleMeterRegistry());
   }
 
+  private ReencodingWorker measured() throws IOException {
+    var worker = reencodings();
+    worker.measureBacklog();
+    return worker;
+  }
+
   private Reencoding status() throws IOException {
     return status("STANDARD");
   }
@@ -144,7 +150,7 @@ class ReencodingWorkerTest {
 
   private void runUntilDone() throws IOException {
     int turns = 0;
-    while (reencodings().runOnce()) {
+    while (measured().runOnce()) {
       assertThat(++turns).isLessThan(100);
     }
   }
@@ -254,9 +260,10 @@ class ReencodingWorkerTest {
     assertThat(status(Reencoding.QUEUED).counts())
         .isEqualTo(new Reencoding.Counts(1, 1, LENGTH, 0));
 
+    var last = status(Reencoding.QUEUED);
     now = now.plus(Duration.ofDays(1));
     runUntilDone();
-    assertThat(status(Reencoding.QUEUED).counts()).isEqualTo(Reencoding.Counts.ZERO);
+    assertThat(status(Reencoding.QUEUED)).as("an empty queue gets no run").isEqualTo(last);
   }
 
   @ParameterizedTest

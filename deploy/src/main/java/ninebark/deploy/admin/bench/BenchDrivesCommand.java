@@ -36,10 +36,7 @@ import picocli.CommandLine.Option;
 /** {@code ninebark bench drives}, able to start and to administer servers. */
 @Command(name = "drives")
 public final class BenchDrivesCommand extends BenchDrives {
-  /**
-   * Drives of a few gigabytes count as nearly full from 75 % on, unlike real ones, and then compact
-   * in another way. This fill leaves room for the uploads of a day below that.
-   */
+  /** Leaves room for the uploads of a day, which are an eighth of the store here. */
   private static final double TURNOVER_FILL = 0.6;
 
   @Option(
@@ -75,7 +72,7 @@ public final class BenchDrivesCommand extends BenchDrives {
       plan = plan(objectCount, (long) ((double) plan.installation().driveBytes() * factor));
     }
     var reencoding = plan.reencoding().load();
-    var compaction = plan.packCompaction().load().plus(plan.containerCompaction().load());
+    var compaction = plan.packCompaction().load();
     var loads =
         Map.of(
             Figure.UPLOADS, plan.clientLoad(),

@@ -12,10 +12,10 @@ import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.garbage.GarbageCollector;
-import ninebark.lifecycle.pack.PackCompactor;
 import ninebark.lifecycle.pack.ReencodingWorker;
 import ninebark.metadata.Content;
 import ninebark.metadata.SplitLimits;
+import ninebark.metadata.pack.PackRewrite;
 import ninebark.scrubber.check.ConsistencyChecker;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.storagenode.DiskId;
@@ -57,11 +57,6 @@ public final class Plan {
 
   /** The time that the leader and a node need for one entry of a disk's list of shards. */
   private static final double LISTED_SECONDS = 3e-6;
-
-  /**
-   * The rows that the search of compaction reads for each pack and partition that references it.
-   */
-  private static final double SEARCHED_ROWS = 3;
 
   /** The share of its time for which the consistency check works at most. */
   private static final double CHECK_SHARE = 0.5;
@@ -332,8 +327,7 @@ public final class Plan {
         pass("lifecycle rules", day, rules, 0, 1, rules.indexSeconds()),
         reencoding(),
         garbageCollection(),
-        packCompaction(),
-        containerCompaction());
+        packCompaction());
   }
 
   private double copiedPackBytesPerDay() {
@@ -411,10 +405,10 @@ public final class Plan {
   /** In a split index, compaction must list the packs to find those with deleted blobs. */
   public Pass packCompaction() {
     double copied = copiedPackBytesPerDay();
-    var search =
-        Load.rows(partitionCount() > 1 ? packCount() * partitionsPerPack() * SEARCHED_ROWS : 0);
-    // It rests only after a part of the list in which it has found nothing.
-    double searchSeconds = search.indexSeconds() * (copied > 0 ? 1 : 1 + PackCompactor.REST_FACTOR);
+    double rewritten =
+        copied == 0 ? 0 : (copied + (double) store.deletedBytesPerDay()) / costs.packBytes();
+    double scans = partitionCount() > 1 ? Math.max(1, rewritten / PackRewrite.MAX_PACKS) : 0;
+    var search = Load.rows(scans * (packCount() * partitionsPerPack() + unpackedCount()));
     return pass(
         "compaction of packs",
         Duration.ofDays(1),
@@ -423,30 +417,12 @@ public final class Plan {
             .plus(search),
         copied * costs.packedTraffic(),
         1,
-        searchSeconds + copied / copyBytesPerSecond());
+        search.indexSeconds() + copied / copyBytesPerSecond());
   }
 
   /** The configured rate is that of each node. */
   private double copyBytesPerSecond() {
     return (double) config.lifecycle().transitionBytesPerSecond() * store.nodeCount();
-  }
-
-  /**
-   * Each disk compacts its own containers, so nothing of this passes the network. The stripes of
-   * uploads leave holes between the new packs, even if no object is ever deleted.
-   */
-  public Pass containerCompaction() {
-    double uploaded = unpackedCount() * newObjects.upload().bytes();
-    double freedPacks =
-        ((double) store.deletedBytesPerDay() + copiedPackBytesPerDay()) / costs.packBytes();
-    double shardsOfPack = costs.longTerm().n() * costs.shardBytes();
-    double copied =
-        freedPacks * shardsOfPack * space.inContainers().copiesPerByte()
-            + Math.min(
-                packsPerDay() * shardsOfPack,
-                uploaded * GarbageModel.ofContainers(space.fill(), store).copiesPerByte());
-    var load = costs.containerCompaction(copied);
-    return new Pass("compaction of containers", Duration.ofDays(1), load, 0, driveSeconds(load, 1));
   }
 
   /**

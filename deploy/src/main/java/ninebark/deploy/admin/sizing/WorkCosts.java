@@ -154,11 +154,6 @@ public record WorkCosts(
             .plus(Load.requests(longTerm.n() + 1, LABEL_BYTES));
   }
 
-  /** Returns the cost of copying so many bytes of shards from old containers to a new container. */
-  public Load containerCompaction(double copiedBytes) {
-    return Load.requests(2 * copiedBytes / shardBytes(), shardBytes());
-  }
-
   /**
    * Returns the cost of a scrub, which reads each shard once, and reads whole stripes again to
    * compare their parity.
