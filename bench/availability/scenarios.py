@@ -12,7 +12,8 @@ from machines import MACHINES, now, spawn, until
 from reports import report
 from stores import Ninebark
 
-SCENARIO = re.compile(r"([\w-]+)(\+kill)?(?::(leader|follower))?(?:@(\d+))?")
+REST_LIMIT = 600
+SCENARIO = re.compile(r"([\w-]+)(\+kill|\+rest)?(?::(leader|follower))?(?:@(\d+))?")
 
 
 def roles(store):
@@ -21,6 +22,17 @@ def roles(store):
         until(store.leader, 30, "a leader")
     leader = store.leader() or 1
     return sorted(MACHINES, key=lambda m: (m != leader, m != store.last_victim))
+
+
+def rest(store):
+    """Waits until all machines rest. Other stores have no such state, and only get a pause."""
+    time.sleep(CALM)
+    began = now()
+    while isinstance(store, Ninebark) and not all(store.metric(m, "resting") for m in MACHINES):
+        if now() - began > REST_LIMIT:
+            raise RuntimeError(f"the cluster has not come to rest within {REST_LIMIT} s")
+        time.sleep(CALM)
+    time.sleep(CALM)
 
 
 def revive(store):
@@ -32,11 +44,15 @@ def revive(store):
 
 def scenario(store, name):
     options = store.options
-    fault, dies, role, seconds = SCENARIO.fullmatch(name).groups()
+    fault, variant, role, seconds = SCENARIO.fullmatch(name).groups()
+    dies, rests = variant == "+kill", variant == "+rest"
     if roles(store)[role == "follower"] != store.last_victim:
         until(store.is_whole, CALM if options.hurry and not dies else options.settle)
     seconds, was_whole, load = int(seconds or options.seconds), store.is_whole(), Load(store)
     was_calm = load.calm(now() - CALM / 2, 20) is not None
+    if rests:
+        load.end()
+        rest(store)
     order = roles(store)
     victim, other = order[role == "follower"], order[2]
     run = {"name": name, "split": store.is_split, "setting": options.setting, "clock": time.strftime("%T"),
@@ -46,6 +62,8 @@ def scenario(store, name):
     excluded_before = store.exclusions()
     store.last_victim, began = victim, now()
     with FAULTS[fault][1](store, victim, other):
+        if rests:  # The load begins before any probe at rest can find the fault, which is the worst case.
+            began, load = now(), Load(store)
         time.sleep(max(0, seconds - 7))
         asking = spawn(lambda: seconds >= 20 and run.update(status=store.status(run["asked"]), status_at=now() - began))
         time.sleep(max(0, min(seconds, 7) - 3))
