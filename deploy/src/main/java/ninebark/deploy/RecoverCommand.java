@@ -45,6 +45,7 @@ import ninebark.metadata.recovery.RecoveryResult;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.Folders;
@@ -336,7 +337,7 @@ final class RecoverCommand extends CommandGroup {
         var without = offline == null ? Set.<String>of() : Set.copyOf(offline);
         var nodes =
             RecoveryNodes.await(
-                resources.add(identity.connect(without, meters)),
+                resources.add(identity.connect(without, Activity.constant(), meters)),
                 without::contains,
                 ClusterIdentity.START_TIMEOUT);
         var disks = resources.add(nodes.all());
@@ -491,7 +492,7 @@ final class RecoverCommand extends CommandGroup {
         Survivor.requireNoSubstitute(data, config);
         Survivor.requireNoMirror(data, memory);
         confirmLossOfMirrors(membership.get(), lost, dry || isConfirmed);
-        var nodes = resources.add(membership.get().connect(lost, meters));
+        var nodes = resources.add(membership.get().connect(lost, Activity.constant(), meters));
         var givenUp = new HashSet<>(lost);
         membership.get().machines().removed().forEach(one -> givenUp.add(one.name()));
         var connected =

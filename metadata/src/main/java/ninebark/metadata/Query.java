@@ -751,4 +751,13 @@ public sealed interface Query<R> {
 
   /** Returns the AZ in the queried replica's own configuration. */
   record ReadReplicaAz() implements OfReplica<String> {}
+
+  /**
+   * Tells the queried replica's process for how long the sender stays awake, and returns the same
+   * of that process.
+   */
+  @Since(ShareDemand.LEVEL)
+  record ShareDemand(long awakeMillis) implements OfReplica<Long> {
+    public static final int LEVEL = 4;
+  }
 }

@@ -15,6 +15,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.transport.IndexTransport;
 import ninebark.metadata.raft.transport.MovedReplicas;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.trust.ClusterSecurity;
 import ninebark.storagenode.trust.Credentials;
 import ninebark.storagenode.trust.MemberKeys;
@@ -88,13 +89,13 @@ public final class ClusterIdentity implements AutoCloseable {
   }
 
   /** Connects to the storage nodes, except the lost ones. */
-  public StorageNodes connect(Set<String> lost, MeterRegistry meters) {
+  public StorageNodes connect(Set<String> lost, Activity activity, MeterRegistry meters) {
     var nodes =
         machines().members(ProcessRole.STORAGE).stream()
             .filter(one -> !lost.contains(one.name()))
             .map(Machine::node)
             .toList();
-    return StorageNodes.connect(cluster(), self.name(), nodes, security(), meters);
+    return StorageNodes.connect(cluster(), self.name(), nodes, security(), activity, meters);
   }
 
   /** Returns the replicas that the present members may have. */

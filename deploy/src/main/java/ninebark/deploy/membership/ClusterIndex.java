@@ -14,6 +14,7 @@ import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.routing.PartitionedIndex;
 import ninebark.metadata.raft.transport.IndexTransport;
+import ninebark.storagenode.background.Activity;
 
 /**
  * The index replicas of a cluster, as a client or replica reaches them. The id of the Raft group is
@@ -34,16 +35,19 @@ public record ClusterIndex(IndexGroup group, IndexTransport transport) {
    */
   public PartitionedIndex index(Optional<SelfRepairingIndex> replica, MeterRegistry meters)
       throws IOException {
-    return index(replica, InstantSource.fixed(Instant.EPOCH), meters);
+    return index(replica, InstantSource.fixed(Instant.EPOCH), meters, Activity.constant());
   }
 
   /** Connects to all partitions of the index, and dates commands with this clock. */
   public PartitionedIndex index(
-      Optional<SelfRepairingIndex> replica, InstantSource clock, MeterRegistry meters)
+      Optional<SelfRepairingIndex> replica,
+      InstantSource clock,
+      MeterRegistry meters,
+      Activity activity)
       throws IOException {
     return replica.isPresent()
         ? PartitionedIndex.beside(replica.get(), group, transport, IndexLimits.DEFAULT, clock)
-        : PartitionedIndex.connect(group, transport, IndexLimits.DEFAULT, clock, meters);
+        : PartitionedIndex.connect(group, transport, IndexLimits.DEFAULT, clock, meters, activity);
   }
 
   /** Connects to the replicas of the root partition. */

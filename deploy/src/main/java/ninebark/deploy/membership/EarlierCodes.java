@@ -113,7 +113,7 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(index.activity());
   }
 
   private List<PlacementGroup> unusedGroups() {
@@ -218,6 +218,9 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
       var _ = evacuation.walk(left);
     }
     var map = current.refresh();
+    if (!left.isEmpty() || !map.retiringDisks().isEmpty()) {
+      loop.wake();
+    }
     if (map.retiringDisks().isEmpty()) {
       removeEmptyCode(map);
     } else {
@@ -286,8 +289,12 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
           continue;
         }
         var stripes = shards(disk.get(), group).stream().map(ShardKey::stripe).toList();
+        if (stripes.stream().anyMatch(stripe -> stripe.created().isAfter(limit))) {
+          // Only the time ends this wait, and no change announces that.
+          loop.wake();
+          return true;
+        }
         if (stripes.size() == MAX_ORPHANS
-            || stripes.stream().anyMatch(stripe -> stripe.created().isAfter(limit))
             || !Query.FindKnownStripes.inPages(index, stripes).isEmpty()) {
           return true;
         }

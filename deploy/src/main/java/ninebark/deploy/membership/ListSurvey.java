@@ -65,18 +65,24 @@ final class ListSurvey {
         .toList();
   }
 
+  /** Returns true if the list has changed since the last {@link #update}. */
+  boolean hasNewList() {
+    return !file.get().machines().equals(compared);
+  }
+
   /**
    * Asks the members that are due.
    *
    * @param isIndexRead false if this machine's own copy may be outdated, so that it proves nothing
+   * @param isResting true to let agreements last, because the question wakes a member
    */
-  void update(boolean isIndexRead) throws IOException {
+  void update(boolean isIndexRead, boolean isResting) throws IOException {
     var list = file.get().machines();
     if (!list.equals(compared)) {
       compared = list;
       agreed.clear();
     }
-    agreed.values().removeIf(end -> end.left().isZero());
+    agreed.values().removeIf(end -> !isResting && end.left().isZero());
     var replies =
         exchange.askForLists(
             one -> isOnlyGateway(one) || (isIndexRead && !agreed.containsKey(one.key())));

@@ -58,7 +58,7 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(changes.index().activity());
     earlierCodes.start();
   }
 
@@ -84,9 +84,11 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
             .collect(
                 Collectors.toMap(DiskLocation::disk, disk -> now.draining().contains(disk.disk())));
     // Narrower codes may have had no room, until the owner deletes objects.
-    boolean isRetryDue =
-        nextRetry.left().isZero()
-            && now.failed().stream().anyMatch(disk -> !now.groupsUsing(disk).isEmpty());
+    boolean needsRetry = now.failed().stream().anyMatch(disk -> !now.groupsUsing(disk).isEmpty());
+    boolean isRetryDue = needsRetry && nextRetry.left().isZero();
+    if (needsRetry) {
+      loop.dueIn(RETRY_INTERVAL);
+    }
     if (now.draining().containsAll(now.failed()) && (isRetryDue || !disks.equals(plannedDisks))) {
       try {
         changes.updateCodes();

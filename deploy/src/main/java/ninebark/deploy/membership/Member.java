@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -19,6 +20,7 @@ import ninebark.deploy.setup.plan.ListedDisks;
 import ninebark.metadata.Index;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -33,6 +35,9 @@ import org.slf4j.LoggerFactory;
 /**
  * This process as a member of a cluster, whatever its roles: its identity, and its copy of the list
  * of members. The list comes from the index, or else from the other members ({@link ListExchange}).
+ *
+ * <p>A machine that only stores takes no part in the exchange of demand. It wakes when its disks
+ * are used, and when a gateway asks for its list, as each does after a change of that list.
  *
  * <p>Threads: two of its own, because a read of the index may wait for half a minute.
  */
@@ -52,9 +57,13 @@ public final class Member implements Worker.Owner, AutoCloseable {
   private final ListSurvey survey;
   private final ClusterIdentity identity;
   private final Ends ends;
+  private final Activity activity;
   private final boolean findsAddress;
   private final BackgroundLoop loop;
-  private volatile Deadline listExpiry = Deadline.after(Duration.ZERO);
+
+  /** The end of the trust in the last list from the index; empty until a further read begins. */
+  private volatile Optional<Deadline> listExpiry = Optional.of(Deadline.after(Duration.ZERO));
+
   private volatile boolean mustReportDisks;
   private boolean isRestarting;
   private volatile Map<String, Integer> waitingDiskCounts = Map.of();
@@ -75,8 +84,10 @@ public final class Member implements Worker.Owner, AutoCloseable {
       JoinOptions options,
       Membership saved,
       MemberServer server,
-      Ends ends)
+      Ends ends,
+      Activity activity)
       throws IOException {
+    this.activity = activity;
     this.folder = folder;
     this.config = config;
     this.ends = ends;
@@ -88,7 +99,15 @@ public final class Member implements Worker.Owner, AutoCloseable {
     new OwnEntry(file, options, exchange, server).update();
     identity = new ClusterIdentity(file::get);
     loop = new BackgroundLoop("contact with members", Cost.CONSTANT, INTERVAL, this::run);
-    loop.start();
+    file.onList(_ -> activity.noteDemand());
+    if (!self().holdsKeys()) {
+      server.onSurvey(activity::noteDemand);
+    }
+    loop.start(activity);
+  }
+
+  Activity activity() {
+    return activity;
   }
 
   public MembershipFile file() {
@@ -124,7 +143,7 @@ public final class Member implements Worker.Owner, AutoCloseable {
   }
 
   private boolean isIndexRead() {
-    return !listExpiry.left().isZero();
+    return listExpiry.filter(end -> end.left().isZero()).isEmpty();
   }
 
   /** Returns the worker that reads the list from the index. The caller starts and closes it. */
@@ -135,11 +154,13 @@ public final class Member implements Worker.Owner, AutoCloseable {
         INTERVAL,
         () -> {
           try {
+            listExpiry = listExpiry.or(() -> Optional.of(Deadline.after(INTERVAL.multipliedBy(2))));
             var list = file.syncWith(index);
-            listExpiry = Deadline.after(INTERVAL.multipliedBy(3));
+            listExpiry = Optional.empty();
             waitingDiskCounts = WaitingDisks.countWaiting(index, list);
           } catch (IOException offline) {
             LOG.debug("the list of members cannot be read from the index", offline);
+            activity.noteDemand();
           }
           return INTERVAL;
         });
@@ -152,13 +173,19 @@ public final class Member implements Worker.Owner, AutoCloseable {
     }
     checkOwnEntry();
     if (self().has(ProcessRole.GATEWAY)
-        && (nextProbe.left().isZero() || !survey.silentGateways().isEmpty())) {
-      survey.update(isIndexRead());
+        && (nextProbe.left().isZero()
+            || survey.hasNewList()
+            || !survey.silentGateways().isEmpty())) {
+      survey.update(isIndexRead(), activity.isResting());
       nextProbe = Deadline.after(PROBE_INTERVAL);
     }
     if (mustReportDisks) {
       mustReportDisks = !exchange.reportDisks(presentNewDisks());
     }
+    if (mustReportDisks || !survey.silentGateways().isEmpty()) {
+      activity.noteDemand();
+    }
+    loop.dueIn(Activity.PEER_INTERVAL);
     return INTERVAL.plus(INTERVAL_PER_MEMBER.multipliedBy(machines().members().size()));
   }
 
@@ -225,6 +252,9 @@ public final class Member implements Worker.Owner, AutoCloseable {
     var server =
         WireServer.start(node, disks, self().address(), identity.security(), traces, meters);
     mustReportDisks = !self().has(ProcessRole.GATEWAY);
+    if (!self().holdsKeys()) {
+      server.reportTo(activity);
+    }
     return server;
   }
 

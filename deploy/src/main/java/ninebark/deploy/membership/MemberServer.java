@@ -47,6 +47,7 @@ public final class MemberServer implements AutoCloseable {
   private Optional<MemberPort> port = Optional.empty();
   private volatile Optional<MembershipFile> file = Optional.empty();
   private volatile Optional<Admission> admission = Optional.empty();
+  private volatile Runnable onSurvey = () -> {};
   private volatile Supplier<Links> links = () -> Links.NONE;
 
   /** A token, and the machine that honours it. */
@@ -117,6 +118,11 @@ public final class MemberServer implements AutoCloseable {
   /** Begins to answer the {@link LinkSurvey} of other members. */
   public void reportLinks(Supplier<Links> own) {
     links = own;
+  }
+
+  /** Sets the action that follows each question of a {@link ListSurvey}. */
+  void onSurvey(Runnable action) {
+    onSurvey = action;
   }
 
   private void openSingle(JoinOptions own) throws IOException {
@@ -266,6 +272,7 @@ public final class MemberServer implements AutoCloseable {
         return replyToOutsider(key);
       }
       if (request.isEmpty()) {
+        onSurvey.run();
         return MemberReply.list(member.get().machines());
       }
       var greeting = AdminJson.read(request, Greeting.class);

@@ -157,7 +157,7 @@ public final class VoterUpkeep implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(member.activity());
   }
 
   private Duration run() throws IOException {

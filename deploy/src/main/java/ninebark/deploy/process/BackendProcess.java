@@ -63,7 +63,7 @@ public final class BackendProcess implements ServerProcess {
       backend = Optional.empty();
       disks = MemberBackend.serveDisks(inputs, place.member(), memory);
     }
-    resources.add(keyUpkeep(keys)).start();
+    resources.add(keyUpkeep(keys)).start(resources.activity());
     DiskFolders.deleteSubstitutes(place.folder(), config);
     var voter = backend.flatMap(MemberBackend::voter);
     resources.workers().bind(meters);

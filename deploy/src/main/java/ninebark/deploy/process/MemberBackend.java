@@ -28,6 +28,7 @@ import ninebark.metadata.StoreTooOldException;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.raft.IndexLimits;
+import ninebark.metadata.raft.client.DemandExchange;
 import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.replica.OldIndexCheck;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
@@ -95,7 +96,8 @@ final class MemberBackend implements StoreBackend {
     var resources = inputs.resources();
     var folder = place.folder();
     ownDisks = serveDisks(inputs, member, memory);
-    nodes = resources.add(member.identity().connect(Set.of(), inputs.meters()));
+    nodes =
+        resources.add(member.identity().connect(Set.of(), resources.activity(), inputs.meters()));
     links = new LinkSurvey(member.file(), nodes);
     place.memberServer().reportLinks(links::own);
     member.file().onList(_ -> Thread.startVirtualThread(this::connectNodes));
@@ -108,7 +110,9 @@ final class MemberBackend implements StoreBackend {
             ? Optional.of(openReplica(folder, memory, panic))
             : Optional.empty();
     replicas = member.identity().replicas();
-    index = resources.add(replicas.index(replica, inputs.clock(), inputs.meters()));
+    index =
+        resources.add(
+            replicas.index(replica, inputs.clock(), inputs.meters(), resources.activity()));
     indexVoters = resources.add(replicas.voters());
     var peers =
         new IndexPeers(inputs.name(), indexVoters, () -> member.machines().replicas(), replica);
@@ -118,6 +122,9 @@ final class MemberBackend implements StoreBackend {
                 inputs.clock(), index, Optional.of(peers), inputs.config().timekeeping()),
             folder.index());
     awaitIndex(folder);
+    resources
+        .add(new DemandExchange(index, indexVoters.client(), peers.listed(), inputs.name()))
+        .start();
     time.start();
     if (replica.isEmpty()) {
       // A replica checks this itself.
@@ -125,8 +132,8 @@ final class MemberBackend implements StoreBackend {
       Upgrade.requireKnown("index", upgrade.levelInUse(), upgrade.newLevel());
     }
     FirstMember.unmark(folder.index());
-    resources.add(member.listReader(index)).start();
-    mirrors.map(resources::add).ifPresent(MemberMirrors::start);
+    resources.add(member.listReader(index)).start(resources.activity());
+    mirrors.map(resources::add).ifPresent(own -> own.start(resources.activity()));
   }
 
   private MemberMirrors mirrors(DataFolder folder, LocalDisks local, RocksMemory memory) {

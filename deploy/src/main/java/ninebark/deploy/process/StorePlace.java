@@ -61,6 +61,13 @@ sealed interface StorePlace {
         folder,
         server,
         resources.add(
-            new Member(folder, config, growing.options(), membership.get(), server, ends)));
+            new Member(
+                folder,
+                config,
+                growing.options(),
+                membership.get(),
+                server,
+                ends,
+                resources.activity())));
   }
 }

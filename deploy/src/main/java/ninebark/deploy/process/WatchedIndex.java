@@ -12,8 +12,8 @@ import ninebark.metadata.Reply;
 
 /**
  * Notices when the writes of a process to the index stall. It writes nothing itself, so the drives
- * of an idle server may sleep. In a cluster, the requests for the background lease are regular
- * writes.
+ * of an idle server may sleep. In a cluster that is awake, the requests for the background lease
+ * are regular writes.
  *
  * <p>A prompt refusal is no stall, because a full index must still get its reads and deletions.
  *

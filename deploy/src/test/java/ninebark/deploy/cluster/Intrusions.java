@@ -35,6 +35,7 @@ import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
@@ -237,6 +238,7 @@ final class Intrusions {
             "hidden",
             addresses,
             new ClusterSecurity.MutualTls(credentials),
+            Activity.constant(),
             new SimpleMeterRegistry())) {
       var _ = nodes.awaitAll(Deadline.after(Duration.ofSeconds(10)));
       return nodes.states().stream().filter(node -> node.offlineReason().isEmpty()).count();

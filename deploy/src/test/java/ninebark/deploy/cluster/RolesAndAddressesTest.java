@@ -28,6 +28,7 @@ import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
@@ -307,7 +308,12 @@ class RolesAndAddressesTest {
             .toList();
     try (var nodes =
         StorageNodes.connect(
-            stolen.keys().cluster(), name, others, security, new SimpleMeterRegistry())) {
+            stolen.keys().cluster(),
+            name,
+            others,
+            security,
+            Activity.constant(),
+            new SimpleMeterRegistry())) {
       assertThat(nodes.awaitAll(Deadline.after(TIMEOUT))).isTrue();
       var _ = removal.call();
       await(() -> nodes.states().stream().allMatch(node -> node.offlineReason().isPresent()));

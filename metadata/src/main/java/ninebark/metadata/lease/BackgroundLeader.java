@@ -12,6 +12,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -27,6 +28,10 @@ import org.slf4j.LoggerFactory;
  * only if their stripe is garbage past its grace period, or unreferenced and older than the GC
  * watermark. A gateway that does not know a new GC watermark yet loses nothing either: the index
  * refuses its commit.
+ *
+ * <p>Each renewal is an entry of the log, so nobody renews or requests the lease while the cluster
+ * rests, and the holder keeps it. A holder that fails wakes the cluster, as any silent member does.
+ * After a rest, the others give the holder the time of one lease to renew it.
  *
  * <p>Threads: one of its own; {@link #isHeld} is safe for any.
  */
@@ -44,6 +49,9 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
   /** Rounds until an offer is repeated, because each interrupts the work. */
   private static final int ROUNDS_PER_OFFER = 100;
 
+  /** At rest, the pause is short, so that the holder renews its lease as soon as it wakes. */
+  private static final Duration RESTING_PAUSE = Duration.ofMillis(200);
+
   private final UUID self = UUID.randomUUID();
   private final Index index;
   private final Duration lease;
@@ -57,6 +65,12 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
 
   /** Rounds since this process began an offer that no other has taken. Used by the loop. */
   private int roundsSinceOffer = ROUNDS_PER_OFFER;
+
+  /** True if the last request was refused because another process holds the lease. */
+  private boolean isHeldByAnother;
+
+  /** Until then, only the holder may ask for the lease. */
+  private Deadline holdersTurn = Deadline.after(Duration.ZERO);
 
   private BackgroundLeader(
       Index index,
@@ -96,7 +110,7 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
       MeterRegistry meters) {
     var backgroundLeader =
         new BackgroundLeader(index, lease, mayLead, isImpaired, gcWatermark, meters);
-    backgroundLeader.loop.start();
+    backgroundLeader.loop.start(index.activity());
     return backgroundLeader;
   }
 
@@ -105,6 +119,10 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
   }
 
   private Duration runOnce() {
+    loop.dueIn(renewalInterval());
+    if (index.activity().isResting() && rest()) {
+      return RESTING_PAUSE;
+    }
     try {
       if (mayLead.getAsBoolean() && !offersLease()) {
         renew();
@@ -117,6 +135,22 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
       LOG.debug("the lease was not renewed", offline);
     }
     return renewalInterval();
+  }
+
+  /**
+   * Lets the lease run on without the index. Returns false, and wakes the cluster, if the lease may
+   * need a new holder.
+   */
+  private boolean rest() {
+    if (isHeld() && mayLead.getAsBoolean()) {
+      heldUntilNanos = System.nanoTime() + lease.toNanos();
+    } else if (!isHeld() && (isHeldByAnother || !mayLead.getAsBoolean())) {
+      holdersTurn = Deadline.after(lease);
+    } else {
+      index.activity().noteDemand();
+      return false;
+    }
+    return true;
   }
 
   /**
@@ -137,6 +171,10 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
   }
 
   private void renew() throws IOException {
+    if (holdersTurn.left().isPositive()) {
+      return;
+    }
+    isHeldByAnother = false;
     boolean before = isHeld();
     long requestedNanos = System.nanoTime();
     switch (index.submit(new Command.AcquireLease(self, lease.toMillis()))) {
@@ -150,6 +188,7 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
       }
       case Reply.AcquireLease.HeldByAnother(var holder) -> {
         heldUntilNanos = requestedNanos;
+        isHeldByAnother = true;
         roundsSinceOffer = ROUNDS_PER_OFFER;
         if (before) {
           LOG.info("background leader: another process has taken over");

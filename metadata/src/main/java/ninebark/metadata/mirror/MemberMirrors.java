@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -61,8 +62,8 @@ public final class MemberMirrors implements Worker.Owner, AutoCloseable {
         new BackgroundLoop("index mirrors", Cost.PER_CHANGE, IndexMirrors.POLL_INTERVAL, this::run);
   }
 
-  public void start() {
-    loop.start();
+  public void start(Activity activity) {
+    loop.start(activity);
   }
 
   /**

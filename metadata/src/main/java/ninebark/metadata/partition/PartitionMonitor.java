@@ -81,7 +81,7 @@ public final class PartitionMonitor implements Worker.Owner, AutoCloseable {
       BooleanSupplier isBackgroundLeader,
       MeterRegistry meters) {
     var monitor = new PartitionMonitor(index, limits, balancer, isBackgroundLeader, meters);
-    monitor.loop.start();
+    monitor.loop.start(index.activity());
     return monitor;
   }
 
@@ -92,7 +92,7 @@ public final class PartitionMonitor implements Worker.Owner, AutoCloseable {
     } catch (PartitionDownException down) {
       LOG.warn("index: {}", down.getMessage());
       newest = PartitionList.withDown(measured, down.partition(), limits);
-      return SHORT_INTERVAL;
+      return loop.dueIn(SHORT_INTERVAL);
     }
     Map<Tags, Double> sizes = new HashMap<>();
     Map<Tags, Double> loads = new HashMap<>();
@@ -107,7 +107,7 @@ public final class PartitionMonitor implements Worker.Owner, AutoCloseable {
       nextSplit = Deadline.after(INTERVAL);
       if (splitter.consider(newest)) {
         // The measurement is outdated.
-        return SHORT_INTERVAL;
+        return loop.dueIn(SHORT_INTERVAL);
       }
     }
     var change =
@@ -116,6 +116,9 @@ public final class PartitionMonitor implements Worker.Owner, AutoCloseable {
     boolean isCalm =
         change.isEmpty()
             && newest.stream().skip(1).allMatch(row -> row.use().voters().isComplete());
+    if (!isCalm || splitter.isCounting()) {
+      loop.wake();
+    }
     return isCalm ? nextSplit.left() : SHORT_INTERVAL;
   }
 

@@ -89,6 +89,11 @@ final class PartitionSplitter {
     return mergeOne(measured);
   }
 
+  /** Returns true if a split or a merge waits for further measurements. */
+  boolean isCounting() {
+    return !counts.isEmpty() || !smallCounts.isEmpty();
+  }
+
   private boolean mergeOne(List<PartitionList.Row> measured) throws IOException {
     var next = new HashMap<Long, Integer>();
     for (int at = 1; at < measured.size(); at++) {

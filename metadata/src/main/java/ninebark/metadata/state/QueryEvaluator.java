@@ -217,6 +217,7 @@ public record QueryEvaluator(Rows rows) {
       case Query.ReadReplicaFeatureLevel _,
           Query.ReadReplicaFreeSpace _,
           Query.ReadReplicaRoom _,
+          Query.ShareDemand _,
           Query.ReadReplicaClock _,
           Query.ReadReplicaDigest _,
           Query.OfFollower _,

@@ -16,6 +16,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.StoreTime;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -27,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * all machines, and finds the machines whose clocks are wrong.
  *
  * <p>Each log entry of the process carries the readings of its clock, and the state machine derives
- * the store's time from them. So this class writes only if the index is idle.
+ * the store's time from them. So this class writes only if the index is idle. A resting store
+ * records its time only when the clocks jump, and when it stops.
  *
  * <p>Threads: one of its own; all methods are safe for any.
  */
@@ -75,6 +77,7 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
   private boolean hasHeardMajority;
 
   private volatile Optional<StoreTime> recorded = Optional.empty();
+  private volatile boolean isIndexOnline;
   private volatile Map<String, Duration> wrongClocks = Map.of();
   private volatile List<String> rightClocks = List.of();
 
@@ -89,12 +92,17 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(index.activity());
   }
 
   Duration runOnce() {
+    if (peers.isPresent()) {
+      // A member counts only the time that lies between two close rounds; see ProcessClock.
+      loop.dueIn(Activity.PEER_INTERVAL);
+    }
     try {
       synchronize();
+      isIndexOnline = true;
       if (isRecordDue()) {
         record();
       }
@@ -104,6 +112,7 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
     } catch (IOException offline) {
       // The clock runs on by itself, and the gateway reports that the index is offline.
       LOG.debug("the store's time was not read", offline);
+      isIndexOnline = false;
     }
     return INTERVAL;
   }
@@ -187,6 +196,9 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
       if (!wrong.isEmpty() && !wrong.keySet().equals(wrongClocks.keySet())) {
         LOG.warn("the clocks of these machines differ from the others: {}", wrong.keySet());
       }
+      if (!wrong.keySet().equals(wrongClocks.keySet())) {
+        index.activity().noteDemand();
+      }
       wrongClocks = wrong;
       rightClocks = all.keySet().stream().filter(one -> !wrong.containsKey(one)).sorted().toList();
     }
@@ -203,7 +215,9 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
     long jump = now.wallMillis() - last.get().expectedWall(now.runningMillis());
     long idle = now.runningMillis() - last.get().runningMillis();
     return Math.abs(jump) > StoreTime.PRECISION_MILLIS
-        || (!settings.drivesSleep && idle > RECORD_INTERVAL.toMillis());
+        || (!settings.drivesSleep
+            && !index.activity().isResting()
+            && idle > RECORD_INTERVAL.toMillis());
   }
 
   /** Returns false if the clock of this machine differs from the others. It then leads nothing. */
@@ -245,14 +259,19 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
     return List.of(loop);
   }
 
-  /** A single server records its time, so that its idle hours do not count as downtime. */
+  /**
+   * Records the time, so that the idle hours do not count as downtime. A member does so only after
+   * a rest, because it may have to wait for machines that stop too.
+   */
   @Override
   public void close() {
     loop.close();
     try {
       long unrecorded =
           recorded.map(last -> clock.time().runningMillis() - last.runningMillis()).orElse(0L);
-      if (peers.isEmpty() && unrecorded > StoreTime.PRECISION_MILLIS) {
+      if (peers.isEmpty()
+          ? unrecorded > StoreTime.PRECISION_MILLIS
+          : isIndexOnline && unrecorded > StoreTime.TOLERANCE_MILLIS) {
         record();
       }
     } catch (IOException failed) {

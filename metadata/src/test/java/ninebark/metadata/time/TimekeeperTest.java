@@ -12,10 +12,13 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import ninebark.metadata.ClockReadings;
 import ninebark.metadata.Command;
+import ninebark.metadata.ForwardingIndex;
+import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
+import ninebark.storagenode.background.Activity;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +36,7 @@ class TimekeeperTest {
   private final List<Machine> machines = new ArrayList<>();
   private long trueMillis = 1_800_000_000_000L;
   private boolean drivesSleep;
+  private Activity activity = Activity.constant();
 
   private final class Machine implements Timekeeper.Peers {
     long wallError;
@@ -53,7 +57,17 @@ class TimekeeperTest {
       keeper =
           new Timekeeper(
               clock,
-              index,
+              new ForwardingIndex() {
+                @Override
+                public Index index() {
+                  return index;
+                }
+
+                @Override
+                public Activity activity() {
+                  return activity;
+                }
+              },
               machines.size() == 1 ? Optional.empty() : Optional.of(this),
               new Timekeeper.Settings(Duration.ofDays(1), drivesSleep));
     }
@@ -99,7 +113,7 @@ class TimekeeperTest {
     return machines.getFirst();
   }
 
-  /** The machines of a cluster write all the time, because they ask for the lease. */
+  /** The machines of a cluster that is awake write all the time, because they ask for the lease. */
   private void round() {
     for (var machine : running()) {
       var _ = machine.keeper.runOnce();
@@ -300,6 +314,36 @@ class TimekeeperTest {
     first.keeper.close();
     restartAfter(MINUTE, 0);
     assertThat(first.earliest()).isEqualTo(trueMillis - MINUTE);
+  }
+
+  @Test
+  void a_resting_cluster_keeps_its_time_without_entries_despite_a_wrong_clock_and_restarts() {
+    var first = found(3);
+    activity = new Activity(Duration.ZERO);
+    var recorded = first.index.query(new Query.ReadStoreTime());
+    first.wallError = YEAR;
+    rest(DAY);
+    assertThat(first.index.query(new Query.ReadStoreTime())).isEqualTo(recorded);
+    assertThat(first.keeper.isOwnClockRight()).isFalse();
+
+    machines.getLast().start();
+    rest(MINUTE);
+    assertThat(machines).allMatch(one -> one.earliest() == trueMillis);
+
+    rest(DAY);
+    first.keeper.close();
+    restartAfter(MINUTE, 0);
+    assertThat(first.earliest()).isEqualTo(trueMillis - MINUTE);
+  }
+
+  private void rest(long millis) {
+    for (long passed = 0; passed < millis; passed += ROUND) {
+      trueMillis += ROUND;
+      for (var machine : machines) {
+        var _ = machine.keeper.runOnce();
+        assertThat(machine.earliest()).isLessThanOrEqualTo(trueMillis);
+      }
+    }
   }
 
   @Test

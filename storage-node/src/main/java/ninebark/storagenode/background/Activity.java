@@ -29,12 +29,15 @@ public final class Activity {
   /** The time between two checks of a resting process, which find faults that send no signal. */
   public static final Duration CHECK_INTERVAL = Duration.ofHours(1);
 
+  /** The time between two questions to a peer at rest. Such questions touch no drive. */
+  public static final Duration PEER_INTERVAL = Duration.ofSeconds(15);
+
   private final long startNanos = System.nanoTime();
   private final AtomicInteger demandCount = new AtomicInteger();
   private final AtomicLong changeCount = new AtomicLong();
   private final Queue<Thread> waiting = new ConcurrentLinkedQueue<>();
   private final Duration settlingTime;
-  private volatile long lastDemandNanos;
+  private final AtomicLong lastDemandNanos = new AtomicLong();
 
   /** Work in progress, which keeps the process awake. It must be closed exactly once. */
   public interface Demand extends AutoCloseable {
@@ -74,8 +77,20 @@ public final class Activity {
 
   /** Keeps the process awake for the settling time. */
   public void noteDemand() {
-    lastDemandNanos = elapsedNanos();
+    stayAwake(settlingTime);
+  }
+
+  /** Keeps the process awake for the rest of a settling time that has begun in another process. */
+  public void stayAwake(Duration time) {
+    long ageNanos = time.compareTo(settlingTime) < 0 ? settlingTime.minus(time).toNanos() : 0;
+    lastDemandNanos.accumulateAndGet(elapsedNanos() - ageNanos, Math::max);
     noteChange();
+  }
+
+  /** Returns the time until the process rests, unless it gets further demand. */
+  public Duration awakeTime() {
+    long ageNanos = demandCount.get() > 0 ? 0 : elapsedNanos() - lastDemandNanos.get();
+    return Duration.ofNanos(Math.max(0, settlingTime.toNanos() - ageNanos));
   }
 
   /** Gives each worker one more round. The change must already be visible to them. */
@@ -87,7 +102,7 @@ public final class Activity {
   }
 
   public boolean isResting() {
-    return demandCount.get() == 0 && elapsedNanos() - lastDemandNanos >= settlingTime.toNanos();
+    return demandCount.get() == 0 && awakeTime().isZero();
   }
 
   /**

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -35,6 +36,7 @@ import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.DiskTimeoutException;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.task.DiskTask;
 import ninebark.storagenode.trust.ClusterSecurity;
@@ -46,6 +48,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The client of one storage node: keeps connections to it and the last known status of its disks.
+ *
+ * <p>At rest, an unused connection is polled rarely. A change in the condition of a disk wakes the
+ * process, and a node that cannot be reached keeps it awake.
  *
  * <p>Threads: safe for any number; a virtual thread maintains each connection.
  */
@@ -91,6 +96,9 @@ final class NodeClient implements AutoCloseable {
   private volatile Optional<Message.Welcome> welcome = Optional.empty();
   private volatile String lastFailure = "not reached yet";
 
+  /** Set before the threads start. */
+  private Activity activity;
+
   /** The IP address to which the node's name was resolved last. */
   private volatile Optional<InetSocketAddress> lastResolved = Optional.empty();
 
@@ -124,7 +132,8 @@ final class NodeClient implements AutoCloseable {
     inFlightLimit = new InFlightLimit(InFlightLimit.BYTES_PER_NODE);
   }
 
-  void start() {
+  void start(Activity process) {
+    activity = process;
     for (int i = 0; i < connectionCount; i++) {
       keepers.add(Thread.ofVirtual().name("keep-" + address.node()).start(this::keepConnected));
     }
@@ -269,6 +278,7 @@ final class NodeClient implements AutoCloseable {
       LOG.warn("{} cannot be reached: {}", address, reason);
     }
     lastFailure = reason;
+    activity.noteDemand();
     firstAttempt.countDown();
   }
 
@@ -287,7 +297,10 @@ final class NodeClient implements AutoCloseable {
       var nextIdlePoll = Deadline.after(idleInterval.get());
       while (closing.getCount() > 0) {
         connection.stayOpen(WATCH_INTERVAL);
-        if (connection.takeUse() || nextIdlePoll.left().isZero()) {
+        connection.watch.await(activity);
+        boolean isUsed = connection.takeUse();
+        connection.watch.dueIn(isUsed ? Duration.ZERO : Activity.PEER_INTERVAL);
+        if (isUsed || nextIdlePoll.left().isZero()) {
           nextIdlePoll = Deadline.after(idleInterval.get());
           readStatus(connection);
         }
@@ -405,11 +418,15 @@ final class NodeClient implements AutoCloseable {
             System.nanoTime() - beganNanos,
             (mean, last) -> mean == 0 ? last : (3 * mean + last) / 4);
         var rebuilds = rebuilds(connection, status);
+        var before = conditions();
         diskStatuses =
             PeerLimits.limitDisks(status.disks(), disk -> limit(disk, rebuilds)).stream()
                 .collect(
                     Collectors.toMap(
                         Message.ReportedDisk::disk, disk -> disk, (first, _) -> first));
+        if (!conditions().equals(before)) {
+          activity.noteDemand();
+        }
         return;
       } catch (DiskTimeoutException silent) {
         long nanos = System.nanoTime() - connection.lastReceivedNanos();
@@ -419,6 +436,19 @@ final class NodeClient implements AutoCloseable {
         }
       }
     }
+  }
+
+  /** Returns what workers must react to. The free space also changes through other programs. */
+  private Set<List<?>> conditions() {
+    return diskStatuses.values().stream()
+        .<List<?>>map(
+            disk ->
+                List.of(
+                    disk.incarnation(),
+                    disk.status().state(),
+                    disk.status().fault(),
+                    disk.status().needsSpace()))
+        .collect(Collectors.toSet());
   }
 
   private static Message.ReportedDisk limit(

@@ -22,6 +22,7 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskTimeoutException;
 import ninebark.storagenode.ShardAppend;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trace.StepKind;
 import ninebark.storagenode.trace.Trace;
@@ -70,6 +71,9 @@ final class NodeConnection implements FrameChannel.Endpoint {
   private final AtomicBoolean wasUsed = new AtomicBoolean();
   private FrameChannel frames;
 
+  /** Wakes the thread that watches this connection, when it is used or closed. */
+  final Activity.Watch watch = new Activity.Watch();
+
   /** The version of the addresses that the node has got on this connection. */
   volatile long introducedVersion = -1;
 
@@ -92,6 +96,7 @@ final class NodeConnection implements FrameChannel.Endpoint {
   public void closed(IOException reason) {
     open.completeExceptionally(reason);
     closed.complete(reason);
+    watch.dueIn(Duration.ZERO);
     // A call that is added after this line finds the connection closed and fails itself.
     for (var call : new ArrayList<>(pendingCalls.values())) {
       call.fail(offline(reason));
@@ -226,7 +231,9 @@ final class NodeConnection implements FrameChannel.Endpoint {
     // Only a status request must never wait for others.
     boolean isLimited = !(request instanceof Message.ReadStatus);
     if (isLimited) {
-      wasUsed.set(true);
+      if (!wasUsed.getAndSet(true)) {
+        watch.dueIn(Duration.ZERO);
+      }
       acquire(deadline);
     }
     try {

@@ -21,6 +21,7 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.task.DiskTask;
 import ninebark.storagenode.task.PeerUnreachableException;
 import ninebark.storagenode.task.Peers;
@@ -116,7 +117,7 @@ final class PeerConnections implements AutoCloseable {
               loops,
               () -> StorageNodes.idleInterval(MAX_PEERS),
               count -> bytes.increment((double) count));
-      client.start();
+      client.start(Activity.constant());
       entries.put(address, new Entry(client));
       Thread.ofVirtual().name("expire-" + peer.node()).start(() -> closeWhenIdle(client));
     }

@@ -189,7 +189,7 @@ final class ServerConnection implements FrameChannel.Endpoint {
     }
     var incoming = new IncomingRequest(header, request, deadline, bytes);
     requests.begin(bytes);
-    server.countRequest(header.bodyBytes());
+    server.countRequest(request, header.bodyBytes());
     return incoming;
   }
 

@@ -23,6 +23,7 @@ import java.util.stream.Collectors;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.task.DiskTasks;
 import ninebark.storagenode.trust.ClusterSecurity;
 
@@ -41,12 +42,11 @@ public final class StorageNodes implements AutoCloseable {
   /** See {@link #idleInterval}. */
   private static final Duration IDLE_INTERVAL_PER_NODE = Duration.ofMillis(50);
 
-  private static final Duration MAX_IDLE_INTERVAL = Duration.ofSeconds(15);
-
   private final UUID cluster;
   private final Function<Address, NodeClient> newClient;
 
   private final EventLoopGroup loops;
+  private final Activity activity;
 
   private volatile NodeSet nodes;
 
@@ -77,7 +77,9 @@ public final class StorageNodes implements AutoCloseable {
       String caller,
       List<Address> addresses,
       ClusterSecurity security,
+      Activity activity,
       MeterRegistry registry) {
+    this.activity = activity;
     this.cluster = cluster;
     loops =
         new MultiThreadIoEventLoopGroup(
@@ -104,7 +106,7 @@ public final class StorageNodes implements AutoCloseable {
     Gauge.builder("ninebark.nodes.up", this, nodesUp -> nodesUp.upCount())
         .description("Storage nodes to which this process is connected")
         .register(registry);
-    first.values().forEach(NodeClient::start);
+    first.values().forEach(client -> client.start(activity));
   }
 
   /**
@@ -115,7 +117,7 @@ public final class StorageNodes implements AutoCloseable {
    */
   static Duration idleInterval(int nodeCount) {
     var interval = IDLE_INTERVAL_PER_NODE.multipliedBy(nodeCount);
-    return interval.compareTo(MAX_IDLE_INTERVAL) < 0 ? interval : MAX_IDLE_INTERVAL;
+    return interval.compareTo(Activity.PEER_INTERVAL) < 0 ? interval : Activity.PEER_INTERVAL;
   }
 
   /** Starts connecting to the nodes; returns at once. Their logs name the caller. */
@@ -124,8 +126,9 @@ public final class StorageNodes implements AutoCloseable {
       String caller,
       List<Address> addresses,
       ClusterSecurity security,
+      Activity activity,
       MeterRegistry registry) {
-    return new StorageNodes(cluster, caller, addresses, security, registry);
+    return new StorageNodes(cluster, caller, addresses, security, activity, registry);
   }
 
   /**
@@ -143,7 +146,7 @@ public final class StorageNodes implements AutoCloseable {
         now.put(node.node(), unused.remove(node.node()));
       } else if (!now.containsKey(node.node())) {
         now.put(node.node(), newClient.apply(node));
-        now.get(node.node()).start();
+        now.get(node.node()).start(activity);
       }
     }
     if (!now.equals(nodes.clients)) {

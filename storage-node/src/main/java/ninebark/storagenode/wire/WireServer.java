@@ -34,6 +34,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.task.DiskTask;
 import ninebark.storagenode.task.TaskRunner;
@@ -89,6 +90,7 @@ public final class WireServer implements AutoCloseable {
   private final Set<String> loggedRefusals = new HashSet<>();
   private Deadline refusalsExpiry = Deadline.after(Duration.ZERO);
   private volatile boolean closing;
+  private volatile Runnable onUse = () -> {};
 
   /**
    * The identity and the disks of this node, offline ones too. Its name is that in its certificate.
@@ -251,7 +253,15 @@ public final class WireServer implements AutoCloseable {
     }
   }
 
-  void countRequest(int bytes) {
+  /** Lets each request for the disks, except that for their status, keep a process awake. */
+  public void reportTo(Activity process) {
+    onUse = process::noteDemand;
+  }
+
+  void countRequest(Message.Request request, int bytes) {
+    if (!(request instanceof Message.ReadStatus || request instanceof Message.ReadRebuilds)) {
+      onUse.run();
+    }
     requests.increment();
     bytesIn.increment(bytes);
   }

@@ -61,6 +61,7 @@ import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.UnwritableException;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.Placement;
@@ -104,6 +105,8 @@ class WireTest {
 
   /** Changes the disks as the nodes see them. */
   private UnaryOperator<Disks> view = UnaryOperator.identity();
+
+  private Activity activity = Activity.constant();
 
   /** Set together with the stripe store. */
   private ClusterMap map;
@@ -167,7 +170,7 @@ class WireTest {
     var addresses = new ArrayList<StorageNodes.Address>();
     running.forEach(
         (name, node) -> addresses.add(new StorageNodes.Address(name, node.server.address())));
-    var nodes = StorageNodes.connect(CLUSTER, "gateway-1", addresses, security, registry);
+    var nodes = StorageNodes.connect(CLUSTER, "gateway-1", addresses, security, activity, registry);
     resources.add(nodes);
     return nodes;
   }
@@ -298,6 +301,24 @@ class WireTest {
   }
 
   @Test
+  void only_the_use_of_its_disks_wakes_a_node_and_its_failure_wakes_the_client() throws Exception {
+    activity = new Activity(Duration.ofSeconds(2));
+    var ofNode = new Activity(Duration.ofSeconds(2));
+    node(1, 0).server.reportTo(ofNode);
+    var nodes = connectAll();
+    var disk = nodes.disks(nodes.diskLocations()).all().iterator().next();
+    try (var _ = activity.begin()) {
+      await(ofNode::isResting);
+    }
+    await(() -> disk.list(Optional.empty(), 1).isEmpty() && !ofNode.isResting());
+    await(activity::isResting);
+
+    running.remove("node-1").stop();
+
+    await(() -> !activity.isResting() && onlineCount(nodes) == 0);
+  }
+
+  @Test
   void a_request_of_a_newer_build_is_refused_and_the_connection_stays_open() throws Exception {
     var server = node(1, 0).server;
     var loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
@@ -317,7 +338,7 @@ class WireTest {
             () -> Duration.ZERO,
             _ -> {});
     resources.add(client);
-    client.start();
+    client.start(Activity.constant());
     await(client::isUp);
     var welcome = client.welcome();
     assertThatThrownBy(
@@ -543,7 +564,7 @@ class WireTest {
           client.close();
           loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly();
         });
-    client.start();
+    client.start(Activity.constant());
     await(client::isUp);
     return client;
   }

@@ -18,6 +18,7 @@ import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.IndexMetrics;
 import ninebark.metadata.raft.transport.IndexTransport;
+import ninebark.storagenode.background.Activity;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
@@ -36,6 +37,7 @@ public final class RemoteIndex implements PartitionClient {
   private final FreeSpaceGuard freeSpace;
   private final QueryBatcher queryBatcher;
   private final IndexMetrics metrics;
+  private final Activity activity;
   private volatile boolean closed;
 
   private RemoteIndex(
@@ -44,8 +46,10 @@ public final class RemoteIndex implements PartitionClient {
       LeaderClient client,
       Features features,
       InstantSource clock,
-      MeterRegistry registry)
+      MeterRegistry registry,
+      Activity activity)
       throws IOException {
+    this.activity = activity;
     this.config = config;
     this.client = client;
     this.metrics = new IndexMetrics(registry);
@@ -72,7 +76,8 @@ public final class RemoteIndex implements PartitionClient {
       InstantSource clock,
       MeterRegistry registry)
       throws IOException {
-    return connect(group, transport, config, Features.OF_THIS_BUILD, clock, registry);
+    return connect(
+        group, transport, config, Features.OF_THIS_BUILD, clock, registry, Activity.constant());
   }
 
   public static RemoteIndex connect(
@@ -81,11 +86,18 @@ public final class RemoteIndex implements PartitionClient {
       IndexLimits config,
       Features features,
       InstantSource clock,
-      MeterRegistry registry)
+      MeterRegistry registry,
+      Activity activity)
       throws IOException {
     var index =
         new RemoteIndex(
-            config, group, LeaderClient.open(group, transport), features, clock, registry);
+            config,
+            group,
+            LeaderClient.open(group, transport),
+            features,
+            clock,
+            registry,
+            activity);
     index.featureGate.start();
     index.freeSpace.start();
     return index;
@@ -107,7 +119,13 @@ public final class RemoteIndex implements PartitionClient {
     client.setServers(servers);
     // It polls nothing: the root partition is on all servers, and knows their space and releases.
     return new RemoteIndex(
-        config, group, client, Features.OF_THIS_BUILD, clock, new SimpleMeterRegistry());
+        config,
+        group,
+        client,
+        Features.OF_THIS_BUILD,
+        clock,
+        new SimpleMeterRegistry(),
+        Activity.constant());
   }
 
   /** Returns the voters of the group as they were at most half a minute ago. */
@@ -139,6 +157,11 @@ public final class RemoteIndex implements PartitionClient {
     R result = LeaderRetry.until(start + config.submitTimeout().toNanos(), query, queryBatcher);
     metrics.queries(query).record(System.nanoTime() - start, TimeUnit.NANOSECONDS);
     return result;
+  }
+
+  @Override
+  public Activity activity() {
+    return activity;
   }
 
   @Override

@@ -18,6 +18,7 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.GroupVoters;
 import ninebark.metadata.raft.transport.ReplicaConnections;
 import ninebark.metadata.ratis.ServerFitness;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.Probation;
@@ -37,6 +38,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The measurements only decide who stands for election, and who refuses entries. Raft tolerates
  * both at any time, so a wrong measurement cannot falsify a read or lose a write.
+ *
+ * <p>At rest, the links are probed rarely, and the drive only after an entry. All servers wake with
+ * the first request, so a fault that began at rest is found as fast as one that begins with that
+ * request. An impaired server keeps the cluster awake.
  *
  * <p>Threads: safe. Only a thread of its own touches the drive, so no method waits for the drive.
  */
@@ -70,6 +75,7 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
 
   private long roundCount;
   private long roundNanos;
+  private boolean wasAwake;
 
   /** The sum of the times by which the recent rounds were late. */
   private volatile long busyNanos;
@@ -79,10 +85,11 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
   private volatile Optional<String> recentFault = Optional.empty();
   private volatile Map<String, String> impaired = Map.of();
 
-  /** Both are set before the loop starts. */
+  /** These three are set before the loop starts. */
   private RaftServer.Division root;
 
   private ReplicaConnections connections;
+  private Activity activity;
 
   /** The link to another server, with that server's last report. */
   private static final class Link {
@@ -116,10 +123,11 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
   }
 
   /** Starts to probe the voters of the root partition, which are all servers of the index. */
-  public void start(RaftServer.Division ofRoot, ReplicaConnections toOthers) {
+  public void start(RaftServer.Division ofRoot, ReplicaConnections toOthers, Activity process) {
+    activity = process;
     root = ofRoot;
     connections = toOthers;
-    loop.start();
+    loop.start(activity);
   }
 
   public void add(UUID group, Succession succession) {
@@ -132,19 +140,27 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
 
   private Duration run() {
     measureLoad();
+    wasAwake = !activity.isResting();
     evaluate();
+    if (!impaired.isEmpty()
+        || recentFault.isPresent()
+        || drive.read(System.nanoTime()).meanMillis() >= Activity.PEER_INTERVAL.toMillis()) {
+      activity.noteDemand();
+    }
     successions.values().forEach(each -> each.check(of(each.replica())));
-    if (++roundCount % ROUNDS_PER_IDLE_SYNC == 0) {
+    if (wasAwake && ++roundCount % ROUNDS_PER_IDLE_SYNC == 0) {
       needsSync = true;
     }
     boolean isStalled = false;
     for (var each : successions.values()) {
       isStalled |= each.checkStall();
     }
-    if (drive.begin(System.nanoTime())) {
+    if ((wasAwake || needsSync) && drive.begin(System.nanoTime())) {
       driveThread.execute(isStalled ? drive::fail : this::probeDrive);
     }
     probeLinks();
+    // Without any probe, a firewall might forget the connections.
+    loop.dueIn(Activity.PEER_INTERVAL);
     return INTERVAL;
   }
 
@@ -165,12 +181,11 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
 
   private void measureLoad() {
     long now = System.nanoTime();
-    long late =
-        roundCount == 0 ? 0 : now - roundNanos - INTERVAL.toNanos() - USUAL_LATENESS.toNanos();
+    long late = now - roundNanos - INTERVAL.toNanos() - USUAL_LATENESS.toNanos();
     roundNanos = now;
     long faded = busyNanos - busyNanos / BUSY_ROUNDS;
     // Limited, because one pause of the process is no overload.
-    busyNanos = faded + Math.clamp(late, 0, INTERVAL.toNanos() / 2);
+    busyNanos = wasAwake ? faded + Math.clamp(late, 0, INTERVAL.toNanos() / 2) : 0;
   }
 
   private void probe(Link link) {
@@ -180,7 +195,10 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
               .whenComplete(
                   (reply, failure) -> {
                     link.finish(reply, failure);
-                    if (failure == null && link.delay.isSuspect() && links.containsValue(link)) {
+                    if (failure != null) {
+                      // The time until the next answer counts as a delay.
+                      loop.wake();
+                    } else if (link.delay.isSuspect() && links.containsValue(link)) {
                       probe(link);
                     }
                   });
@@ -285,6 +303,7 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
   /** Has the drive probed, because a replica is about to write. */
   public void noteWrite() {
     needsSync = true;
+    loop.wake();
   }
 
   @Override

@@ -63,7 +63,7 @@ final class DivergenceCheck implements AutoCloseable {
   }
 
   void start() {
-    loop.start();
+    loop.start(index.activity());
   }
 
   private Duration run() {
@@ -125,6 +125,7 @@ final class DivergenceCheck implements AutoCloseable {
       } finally {
         // The resync would interrupt the report, but must not depend on it.
         hasDiverged = isOutvoted;
+        index.activity().noteDemand();
       }
     }
   }

@@ -103,7 +103,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     } else {
       replica.openUnlessDamaged();
     }
-    replica.loop.start();
+    replica.loop.start(server.options().activity());
     return replica;
   }
 
@@ -183,6 +183,9 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       return INTERVAL;
     }
     doubtfulRounds = seemsOutside() ? doubtfulRounds + 1 : 0;
+    if (doubtfulRounds > 0) {
+      loop.wake();
+    }
     if (doubtfulRounds > DOUBTFUL_ROUNDS) {
       doubtfulRounds = 0;
       deleteIfUnused();
@@ -214,6 +217,9 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
   private void lead(RaftIndex leader) throws IOException {
     var partition = leader.bounds().own().orElseThrow();
     var voters = leader.groupVoters();
+    if (!voters.isComplete()) {
+      loop.wake();
+    }
     var wanted = IndexGroup.of(partition).peers();
     for (var peer : wanted) {
       if (!voters.responsive().contains(peer.id()) || !voters.all().contains(peer.id())) {
@@ -390,6 +396,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       if (!again.damage().isEmpty()) {
         healthy.get().markDamaged();
         state = State.DAMAGED;
+        loop.wake();
       }
       return again;
     } finally {

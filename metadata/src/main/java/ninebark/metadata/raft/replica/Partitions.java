@@ -209,7 +209,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
     for (var group : folders.list()) {
       start(group);
     }
-    trimLoop.start();
+    trimLoop.start(on.options().activity());
   }
 
   private synchronized void start(UUID group) throws IOException {

@@ -43,6 +43,7 @@ import ninebark.metadata.raft.IndexMetrics;
 import ninebark.metadata.raft.MovedException;
 import ninebark.metadata.raft.RenamingException;
 import ninebark.metadata.raft.client.CommandBatcher;
+import ninebark.metadata.raft.client.DemandExchange;
 import ninebark.metadata.raft.client.FeatureLevelGate;
 import ninebark.metadata.raft.client.FreeSpaceGuard;
 import ninebark.metadata.raft.client.IndexVoters;
@@ -331,7 +332,13 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         mode instanceof ReplicaMode.Standalone
             ? Optional.<RevertGuard>empty()
             : Optional.of(
-                new RevertGuard(rows, hardState, files.kept, options.drives(), options.panic()));
+                new RevertGuard(
+                    rows,
+                    hardState,
+                    files.kept,
+                    options.drives(),
+                    options.activity(),
+                    options.panic()));
     try {
       var stateMachine =
           new RatisStateMachine(
@@ -353,7 +360,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         var metrics = new IndexMetrics(options.registry());
         var role = role(mode, replica, partitions, root, metrics);
         if (role instanceof Voter voter) {
-          replica.startGuard(voter.peers().voters(), files.last);
+          replica.startGuard(voter.peers().voters(), files.last, options.activity());
         }
         var index = new RaftIndex(options, folder, rows, replica, role, guard, metrics);
         index.isTrusted = hardState.mayVote();
@@ -633,6 +640,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
               own, new Response.Success<>(StoreClock.of(options.clock()).machine().millis()));
       case Query.ReadReplicaDigest own ->
           QueryResponseFormat.encode(own, new Response.Success<>(rows.digest().at(own.logIndex())));
+      case Query.ShareDemand own ->
+          QueryResponseFormat.encode(
+              own, new Response.Success<>(DemandExchange.follow(activity(), own.awakeMillis())));
       case Query.ReadReplicaFeatureLevel own -> respondWithLevel(own);
       case Query.OfRoot<?> _,
           Query.OfKey<?> _,

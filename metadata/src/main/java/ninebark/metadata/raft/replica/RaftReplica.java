@@ -47,6 +47,7 @@ import ninebark.metadata.ratis.NoNetwork;
 import ninebark.metadata.ratis.RatisInternals;
 import ninebark.metadata.ratis.SyncedGrpc;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.Reserve;
@@ -680,7 +681,7 @@ final class RaftReplica implements AutoCloseable {
   }
 
   /** Begins to serve the other voters; see {@code RevertGuard.start}. */
-  void startGuard(IndexVoters voters, long lastIndex) throws IOException {
+  void startGuard(IndexVoters voters, long lastIndex, Activity activity) throws IOException {
     stateMachine.guard().start(division, voters, lastIndex);
     groups.serve(division.getMemberId().getGroupId());
     var connections = voters.client().connections();
@@ -692,7 +693,7 @@ final class RaftReplica implements AutoCloseable {
                 .orElseGet(() -> CompletableFuture.failedFuture(LeaderCheck.notLeader(division))));
     health.add(division.getMemberId().getGroupId().getUuid(), new Succession(division, groups));
     if (isRoot) {
-      health.start(division, connections);
+      health.start(division, connections, activity);
     }
   }
 

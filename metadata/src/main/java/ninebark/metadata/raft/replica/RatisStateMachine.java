@@ -401,6 +401,7 @@ final class RatisStateMachine extends BaseStateMachine {
       writeRows(entry, List.of(), new Draft(rows.store().live()));
       updateLastAppliedTermIndex(term, index);
       rows.signalApplied();
+      rows.changeCounter().noteGroupChange();
     } catch (IOException | RuntimeException e) {
       var failure =
           new IllegalStateException("cannot write position " + index + " of the index", e);
@@ -506,6 +507,7 @@ final class RatisStateMachine extends BaseStateMachine {
       publishSnapshot();
       loadHistory();
       setLastAppliedTermIndex(termIndex(rows.applied()));
+      rows.changeCounter().addSnapshot();
       bytesSinceSnapshot.set(0);
       if (partitions.isPresent()) {
         partitions.get().received(rows);

@@ -200,7 +200,7 @@ public final class SelfRepairingIndex
                 .with(mirrors, activity));
     var index = new SelfRepairingIndex(opening, panic);
     if (!(replicaMode instanceof ReplicaMode.Standalone)) {
-      index.repairLoop.start();
+      index.repairLoop.start(activity);
     }
     return index;
   }
@@ -374,6 +374,14 @@ public final class SelfRepairingIndex
 
   private Duration run() throws IOException {
     opening.options.drives().save();
+    if (state != State.HEALTHY
+        || replica.hasStopped()
+        || repairLoop.status().failure().isPresent()) {
+      activity().noteDemand();
+    } else if (activity().isResting()) {
+      // A revert wakes the process, so its folder need not be searched now.
+      return POLL_INTERVAL;
+    }
     if (state == State.HEALTHY && replica.hasStopped() && !nextRestart.left().isPositive()) {
       // The others may still need its vote.
       nextRestart = Deadline.after(RETRY_INTERVAL);
@@ -647,6 +655,7 @@ public final class SelfRepairingIndex
             // then learns of the other.
             index.markDamaged();
             state = State.DAMAGED;
+            repairLoop.wake();
           }
           return again;
         });

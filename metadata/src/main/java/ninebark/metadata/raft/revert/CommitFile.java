@@ -46,12 +46,17 @@ public final class CommitFile implements AutoCloseable {
 
   private final RandomAccessFile file;
   private final AtomicBoolean isChanged = new AtomicBoolean();
+  private volatile boolean hasFailedSync;
   private volatile Optional<Commit> commit;
   private volatile Progress progress;
+
+  /** The progress that the file has, which is older after a failed write. */
+  private Progress written;
 
   CommitFile(Path replica) throws IOException {
     commit = read(replica);
     progress = read(replica, 1, PROGRESS).orElse(new Progress(Map.of(), false));
+    written = progress;
     file = new RandomAccessFile(path(replica).toFile(), "rw");
   }
 
@@ -92,11 +97,15 @@ public final class CommitFile implements AutoCloseable {
     }
   }
 
+  /**
+   * Changes the progress. It takes effect even if its write fails, because a reverted replica must
+   * not vote. The next call then repeats the write.
+   */
   synchronized void update(UnaryOperator<Progress> change) throws IOException {
-    var next = change.apply(progress);
-    if (!next.equals(progress)) {
-      progress = next;
-      write(1, PROGRESS.encode(KEY, next));
+    progress = change.apply(progress);
+    if (!progress.equals(written)) {
+      write(1, PROGRESS.encode(KEY, progress));
+      written = progress;
     }
   }
 
@@ -108,8 +117,26 @@ public final class CommitFile implements AutoCloseable {
 
   void sync() throws IOException {
     if (isChanged.getAndSet(false)) {
-      file.getFD().sync();
+      try {
+        if (hasFailedSync) {
+          rewrite();
+        }
+        file.getFD().sync();
+        hasFailedSync = false;
+      } catch (IOException failure) {
+        hasFailedSync = true;
+        isChanged.set(true);
+        throw failure;
+      }
     }
+  }
+
+  /** After a failed sync, the kernel may count pages as written that the drive lacks. */
+  private synchronized void rewrite() throws IOException {
+    if (commit.isPresent()) {
+      write(0, COMMIT.encode(KEY, commit.get()));
+    }
+    write(1, PROGRESS.encode(KEY, progress));
   }
 
   @Override

@@ -23,6 +23,7 @@ import ninebark.metadata.raft.storage.ReplicaRows;
 import ninebark.metadata.ratis.HardState;
 import ninebark.metadata.ratis.RequestGuard;
 import ninebark.metadata.rocks.AppliedPosition;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.Failures;
@@ -70,6 +71,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
   private final HardState hardState;
   private final KeptReplicas kept;
   private final DrivePositions drives;
+  private final Activity activity;
   private final Consumer<Throwable> panic;
   private final CommitFile file;
   private final long joinIndex;
@@ -105,12 +107,14 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
       HardState hardState,
       KeptReplicas kept,
       DrivePositions drives,
+      Activity activity,
       Consumer<Throwable> panic)
       throws IOException {
     this.folder = rows.folder();
     this.hardState = hardState;
     this.kept = kept;
     this.drives = drives;
+    this.activity = activity;
     this.panic = panic;
     joinIndex = ReplicaResync.joinIndex(folder);
     file = new CommitFile(folder.path());
@@ -137,7 +141,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
     }
     expectIndex(file.commit().map(commit -> commit.entry().index()), "its own folder");
     started.countDown();
-    loop.start();
+    loop.start(activity);
   }
 
   private void awaitStart() throws IOException {
@@ -289,6 +293,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
   private void requireNotRefused(Leadership sender) throws IOException {
     if (refused.filter(sender::equals).isPresent()) {
       hasRefused.set(true);
+      activity.noteDemand();
       throw refusal("has entries that its leader lacks");
     }
   }
@@ -383,6 +388,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
     if (index > missedIndex
         && hardState.mayVote()
         && !ReplicaResync.precedesJoin(folder.path(), index)) {
+      activity.noteDemand();
       drives.noteRevert(kept.home());
       missedIndex = index;
       LOG.warn(
@@ -402,6 +408,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
     }
     saveProgress();
     if (isReverted()) {
+      activity.noteDemand();
       catchUp();
     }
     if (hasRefused.getAndSet(false) && !hasDiverged) {
@@ -431,6 +438,10 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
 
   private void saveProgress() throws IOException {
     var indexes = commitIndexes();
+    if (!indexes.equals(file.progress().commitIndexes())) {
+      // The other voters report the same entries a moment later.
+      loop.wake();
+    }
     file.update(now -> new Progress(indexes, now.isReverted()));
     file.sync();
   }

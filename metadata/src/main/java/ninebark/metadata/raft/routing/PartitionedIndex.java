@@ -42,6 +42,7 @@ import ninebark.metadata.Upgrade;
 import ninebark.metadata.message.QueryFormat;
 import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
+import ninebark.metadata.raft.Features;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.MovedException;
@@ -53,6 +54,7 @@ import ninebark.metadata.raft.transport.IndexTransport;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.state.QueryScope;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import org.apache.ratis.protocol.RaftPeer;
@@ -150,7 +152,21 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       InstantSource clock,
       MeterRegistry registry)
       throws IOException {
-    var first = RemoteIndex.connect(group, transport, config, clock, registry);
+    return connect(group, transport, config, clock, registry, Activity.constant());
+  }
+
+  /** Connects a server, whose workers rest with this activity. */
+  public static PartitionedIndex connect(
+      IndexGroup group,
+      IndexTransport transport,
+      IndexLimits config,
+      InstantSource clock,
+      MeterRegistry registry,
+      Activity activity)
+      throws IOException {
+    var first =
+        RemoteIndex.connect(
+            group, transport, config, Features.OF_THIS_BUILD, clock, registry, activity);
     var index = start(first, connector(group, first::peers, transport, config, clock));
     index.opened.add(first);
     return index;
@@ -159,7 +175,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   /** Returns an index that also forgets merged partitions without any request. */
   public static PartitionedIndex start(PartitionClient first, Connector connector) {
     var index = new PartitionedIndex(first, connector);
-    index.refreshLoop.start();
+    index.refreshLoop.start(first.activity());
     return index;
   }
 
@@ -399,7 +415,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
         }
       }
     }
-    return REFRESH_INTERVAL;
+    return known.isEmpty() ? REFRESH_INTERVAL : refreshLoop.dueIn(REFRESH_INTERVAL);
   }
 
   @Override
@@ -618,6 +634,11 @@ public final class PartitionedIndex implements Index, AutoCloseable {
         case QueryScope.Root _, QueryScope.At _, QueryScope.Range _ -> index.query(query);
       };
     }
+  }
+
+  @Override
+  public Activity activity() {
+    return first.activity();
   }
 
   @Override

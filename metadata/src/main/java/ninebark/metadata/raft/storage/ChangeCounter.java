@@ -40,6 +40,17 @@ public final class ChangeCounter {
     }
   }
 
+  /** Counts a snapshot that has replaced the rows. */
+  public void addSnapshot() {
+    count.incrementAndGet();
+    activity.noteDemand();
+  }
+
+  /** Wakes the process for a new leader or new voters, which change no rows. */
+  public void noteGroupChange() {
+    activity.noteDemand();
+  }
+
   public long get() {
     return count.get();
   }
@@ -48,6 +59,8 @@ public final class ChangeCounter {
     return command instanceof Command.RaiseGcWatermark
         || command instanceof Command.RedateStripes
         || command instanceof Command.RecordTime
+        // A release wakes the cluster, so that another gateway takes the lease.
+        || (command instanceof Command.AcquireLease(var _, long millis) && millis > 0)
         || command instanceof Command.RemoveGarbage
         || command instanceof Command.ForgetCompletedUploads
         || command instanceof Command.ForgetTombstones

@@ -13,7 +13,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import ninebark.metadata.raft.Features;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.IndexPeer;
@@ -63,7 +62,6 @@ class SlowConnectTest {
             behindProxy(deadCount),
             TestGroup.PLAINTEXT,
             IndexLimits.DEFAULT.withSubmitTimeout(TIMEOUT),
-            Features.OF_THIS_BUILD,
             InstantSource.system(),
             new SimpleMeterRegistry())) {
       var bucket = RaftIndexTest.bucket(index, "bucket");

@@ -19,6 +19,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
 import ninebark.metadata.fixture.LiveFolder;
 import ninebark.metadata.fixture.PortBlock;
 import ninebark.metadata.raft.Features;
@@ -48,6 +49,9 @@ public final class TestGroup implements AutoCloseable {
 
   /** Receives the steps of splits, merges and moves on the replicas that start from now on. */
   Partitions.Observer splits = _ -> {};
+
+  /** Creates the activity of each replica or client that starts from now on. */
+  Supplier<Activity> activities = Activity::constant;
 
   public TestGroup(Path folder, int replicas, IndexLimits config) throws IOException {
     this.folder = folder;
@@ -95,7 +99,7 @@ public final class TestGroup implements AutoCloseable {
                 splits,
                 DrivePositions.none(),
                 Optional.empty(),
-                Activity.constant()));
+                activities.get()));
     running.put(id, index);
     return index;
   }
@@ -167,7 +171,13 @@ public final class TestGroup implements AutoCloseable {
 
   RemoteIndex connect(Features features) throws IOException {
     return RemoteIndex.connect(
-        group, PLAINTEXT, config, features, InstantSource.system(), new SimpleMeterRegistry());
+        group,
+        PLAINTEXT,
+        config,
+        features,
+        InstantSource.system(),
+        new SimpleMeterRegistry(),
+        activities.get());
   }
 
   RemoteIndex connect(MeterRegistry meters) throws IOException {
