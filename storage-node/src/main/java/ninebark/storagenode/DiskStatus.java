@@ -8,10 +8,11 @@ import ninebark.storagenode.record.Since;
  *
  * @param fault the reason why the disk is suspect or offline, if known
  * @param capacityBytes the disk's size, including the reserve
- * @param usedBytes the size of all containers
+ * @param usedBytes the space that all containers take, without their holes
  * @param freeBytes space for new shards, without the reserve
  * @param liveBytes records that are not garbage
- * @param reclaimableBytes garbage that compaction will free
+ * @param reclaimableBytes erased shards whose space is about to return. If the file system cannot
+ *     punch holes, it returns when it is needed
  * @param containerCount containers, including the open one
  * @param damageCount damaged records and gaps found since the start
  * @param rebuiltPercent the progress while the fault is {@link DiskFault#REBUILDING}, otherwise 0
@@ -33,11 +34,8 @@ public record DiskStatus(
   /** Deleted data is freed early on disks with less free space than this. */
   private static final long MAX_LOW_SPACE_BYTES = 16L << 30;
 
-  /** The same for small disks, as a part of their size. */
-  private static final int LOW_SPACE_DIVISOR = 4;
-
-  /** A nearly full disk compacts containers with fewer live bytes than this. */
-  public static final int MIN_LIVE_PERCENT_NEARLY_FULL = 95;
+  /** The same for small disks, as a part of their size. A disk that is 90 % full has more. */
+  private static final int LOW_SPACE_DIVISOR = 32;
 
   private static final int COMPACTION_UNIT_DIVISOR = 128;
 
@@ -77,21 +75,14 @@ public record DiskStatus(
     return Math.min(capacityBytes / LOW_SPACE_DIVISOR, MAX_LOW_SPACE_BYTES);
   }
 
-  /** Returns true if the disk is nearly full, and compaction will not free enough. */
+  /** Returns true if the disk is nearly full, even with the space of its erased shards. */
   public boolean needsSpace() {
-    return state.isSound() && freeBytes + compactableBytes() < lowSpaceBytes(capacityBytes);
+    return state.isSound() && freeBytes + reclaimableBytes < lowSpaceBytes(capacityBytes);
   }
 
-  /**
-   * Returns true if the disk is full, and has so much garbage that a container must be compacted.
-   */
+  /** Returns true if the disk is full, but is freeing the space of erased shards. */
   public boolean isAboutToHaveSpace() {
-    return state == DiskState.FULL && fault.isEmpty() && compactableBytes() > 0;
-  }
-
-  /** Returns the garbage that compaction certainly frees, however it is spread over containers. */
-  private long compactableBytes() {
-    return Math.max(0, reclaimableBytes - usedBytes / 100 * (100 - MIN_LIVE_PERCENT_NEARLY_FULL));
+    return state == DiskState.FULL && fault.isEmpty() && reclaimableBytes > 0;
   }
 
   /** Returns true if the disk is offline only until its shard index is rebuilt. */

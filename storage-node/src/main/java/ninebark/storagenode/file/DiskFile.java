@@ -17,6 +17,9 @@ public interface DiskFile extends Closeable {
 
   int PAGE_BYTES = 4096;
 
+  /** The most bytes that every drive writes either completely or not at all. */
+  int SECTOR_BYTES = 512;
+
   /** Reads until {@code into} is full or the file ends; returns the number of bytes read. */
   int read(ByteBuffer into, long position) throws IOException;
 
@@ -38,6 +41,12 @@ public interface DiskFile extends Closeable {
 
   /** Allocates blocks up to this length, if the file is shorter; new bytes are zero. */
   void preallocate(long length) throws IOException;
+
+  /**
+   * Frees the blocks of a range, whose content is undefined afterwards. The file keeps its length.
+   * Returns false if the file system cannot do that. May be called beside the writer.
+   */
+  boolean punchHole(long from, long to) throws IOException;
 
   /** Syncs the file. After a failure, the state of all unsynced bytes is unknown. */
   void force() throws IOException;

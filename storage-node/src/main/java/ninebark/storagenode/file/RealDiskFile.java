@@ -181,8 +181,13 @@ final class RealDiskFile implements DiskFile {
   public void preallocate(long length) throws IOException {
     long now = length();
     if (now < length) {
-      Preallocation.extend(path, now, length);
+      FileBlocks.allocate(path, now, length);
     }
+  }
+
+  @Override
+  public boolean punchHole(long from, long to) throws IOException {
+    return FileBlocks.punchHole(path, from, to);
   }
 
   @Override

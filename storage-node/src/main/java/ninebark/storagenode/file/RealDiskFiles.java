@@ -30,7 +30,7 @@ public final class RealDiskFiles implements DiskFiles {
   // The reserve suffices for a flush of the shard index, and for the files that its opening
   // creates.
   private static final int RESERVE_PIECES = 16;
-  private static final long RESERVE_PIECE_BYTES = 64 << 10;
+  private static final long RESERVE_PIECE_BYTES = 48 << 10;
 
   private final Path root;
   private final Reserve reserve;

@@ -151,7 +151,7 @@ public final class Reserve {
       Files.createDirectories(piece(0).getParent());
       for (; number < end; number++) {
         if (piece(number).toFile().length() != pieceBytes) {
-          Preallocation.extend(Files.write(piece(number), new byte[0]), 0, pieceBytes);
+          FileBlocks.allocate(Files.write(piece(number), new byte[0]), 0, pieceBytes);
         }
       }
       met = Optional.empty();

@@ -41,6 +41,12 @@ final class Container {
     return Math.max(0, preallocated - end);
   }
 
+  /** Frees the blocks beyond the records. */
+  void trim() throws IOException {
+    file.truncate(end);
+    preallocated = end;
+  }
+
   void preallocate(long length) throws IOException {
     file.preallocate(length);
     preallocated = length;

@@ -7,8 +7,10 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import ninebark.storagenode.DiskInspector.Inspection;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.file.DiskFile;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +28,8 @@ record ContainerInspection(
     String description,
     ShardIndex index,
     ContainerLog log,
-    Compaction.Writer writer,
+    DiskWriter writer,
+    Reclaimer reclaimer,
     DiskMetrics metrics) {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerInspection.class);
 
@@ -50,33 +53,36 @@ record ContainerInspection(
     if (file.isEmpty()) {
       return Inspection.NOTHING;
     }
+    var found = inspectHeader(number);
+    var headerBytes = new AtomicLong();
+    if (!gaps(file.get(), number, header -> headerBytes.addAndGet(header.headerBytes()))
+        .isEmpty()) {
+      found = found.plus(inspectGaps(file.get(), number));
+    }
+    return found.plus(new Inspection(headerBytes.get(), 0, 0));
+  }
+
+  private List<ContainerScan.Gap> gaps(DiskFile file, int number, ContainerScan.Visitor visitor)
+      throws IOException {
     // Records written later are left to the next inspection.
     long end = log.containers().endOffset(number);
-    var found = inspectHeader(number);
-    List<ContainerScan.Gap> gaps = new ArrayList<>();
-    long read = 0;
-    long at = ContainerFormat.HEADER_BYTES;
-    while (at < end) {
-      var header = ContainerScan.readHeader(file.get(), new LogPosition(number, at));
-      if (header.isPresent() && header.get().end() <= end) {
-        read += header.get().headerBytes();
-        at = header.get().end();
-        continue;
-      }
-      var next = ContainerScan.nextHeader(file.get(), number, at + RecordFormat.ALIGNMENT, end);
-      long to = next.orElse(end);
-      gaps.add(new ContainerScan.Gap(at, to));
-      read += to - at;
-      at = to;
-    }
-    found = found.plus(new Inspection(read, 0, 0));
-    if (!gaps.isEmpty()) {
-      var live = livePositions(number);
+    return ContainerScan.walk(file, number, ContainerFormat.HEADER_BYTES, end, visitor);
+  }
+
+  /** Looks again while no record changes, because the first walk may have run into a new hole. */
+  private Inspection inspectGaps(DiskFile file, int number) throws IOException {
+    reclaimer.lock.lock();
+    try {
+      var found = Inspection.NOTHING;
+      var gaps = gaps(file, number, _ -> {});
+      var live = gaps.isEmpty() ? List.<Long>of() : livePositions(number);
       for (var gap : gaps) {
         found = found.plus(inspectGap(number, gap, live));
       }
+      return found;
+    } finally {
+      reclaimer.lock.unlock();
     }
-    return found;
   }
 
   private Inspection inspectHeader(int number) throws IOException {
@@ -115,10 +121,11 @@ record ContainerInspection(
     if (holdsLive
         || gap.bytes() < RecordFormat.FILLER_HEADER_BYTES
         || gap.bytes() > Integer.MAX_VALUE) {
-      return new Inspection(0, 1, 0);
+      return new Inspection(gap.bytes(), 1, 0);
     }
-    writer.run(() -> log.fillGap(number, gap));
-    return new Inspection(0, 1, 1);
+    writer.run(() -> log.fill(number, List.of(gap)));
+    reclaimer.revisit(number);
+    return new Inspection(gap.bytes(), 1, 1);
   }
 
   /** Returns the offsets of the live shards in a container. */

@@ -4,13 +4,9 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskFullException;
@@ -30,8 +26,8 @@ import org.slf4j.LoggerFactory;
  * indexed and acknowledged in this order, all waiting records together.
  *
  * <p>A container is <em>open</em> until it is full or a write fails, and <em>sealed</em> from then
- * on. It is <em>compacting</em> while its needed records are copied to the open container, and is
- * {@linkplain #drop dropped} when it holds none.
+ * on. Its dead records {@linkplain #fill become fillers} in either state, and it is {@linkplain
+ * #drop dropped} when nothing in it is needed.
  *
  * <p>After {@link #recover}, the log itself is in one of these states:
  *
@@ -47,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>Threads: the disk's writer, unless stated otherwise. Invariant: the index never points to
- * unsynced records; a container whose write or sync failed is never written again.
+ * unsynced records; a container whose write or sync failed is never appended to again.
  */
 final class ContainerLog {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerLog.class);
@@ -63,7 +59,7 @@ final class ContainerLog {
   /** Replaying a record takes as long as reading so many bytes. */
   private static final long REPLAYED_RECORD_BYTES = 128 << 10;
 
-  /** The growth step of a container when only erasure and compaction may write. */
+  /** The growth step of a container on a disk that is nearly empty, or full. */
   private static final long SMALL_STEP_BYTES = 64 << 10;
 
   private static final ByteBuffer PADDING = ByteBuffer.allocateDirect(RecordFormat.ALIGNMENT);
@@ -83,7 +79,6 @@ final class ContainerLog {
   private final ByteBuffer headers = ByteBuffer.allocateDirect(HEADERS_BYTES);
 
   private final ContainerTable containers;
-  private volatile Set<Integer> compacting = Set.of();
   private volatile Optional<Container> open = Optional.empty();
   private int lastNumber;
 
@@ -92,8 +87,10 @@ final class ContainerLog {
 
   private long flushNanos = System.nanoTime();
 
-  /** The number of commits; statistics change only with a commit. */
-  private final AtomicLong commits = new AtomicLong();
+  /** A position before which the durable index has all records. */
+  private LogPosition flushedUpTo = LogPosition.START;
+
+  private final AtomicLong fillCount = new AtomicLong();
 
   private volatile DiskState state = DiskState.UP;
 
@@ -171,13 +168,26 @@ final class ContainerLog {
     }
   }
 
-  /** Replaces an unreadable region that holds nothing live by a filler. Writer only. */
-  void fillGap(int number, ContainerScan.Gap gap) throws IOException {
-    var file = file(number);
-    if (file.isPresent()) {
-      fill(file.get(), number, gap);
-      file.get().force();
+  /** Replaces ascending regions that hold nothing needed by fillers, and syncs their container. */
+  void fill(int number, List<ContainerScan.Gap> regions) throws IOException {
+    if (!regions.isEmpty()) {
+      flushIndexUpTo(new LogPosition(number, regions.getLast().to()));
+      fillCount.incrementAndGet();
     }
+    // A file system that copies on write needs new blocks even for this.
+    try (var _ = files.reserve().lendIfShort()) {
+      Fillers.write(file(number).orElseThrow(), number, regions);
+    } catch (IOException failure) {
+      if (isOpen(number)) {
+        seal(failure);
+      }
+      throw failure;
+    }
+  }
+
+  /** Syncs a container. On another thread, this could swallow the error of a commit's sync. */
+  void sync(int number) throws IOException {
+    fill(number, List.of());
   }
 
   /**
@@ -187,34 +197,32 @@ final class ContainerLog {
    * @throws ReplayProgress.Stopped if the replay was stopped; the log must then be closed
    */
   void recover(ReplayProgress progress) throws IOException {
-    ShardIndex.State known;
+    LogPosition indexedUpTo;
     try {
-      known = index.state();
+      indexedUpTo = index.indexedUpTo();
       containers.load();
     } catch (IOException | RuntimeException failure) {
       var damage = Damage.orRethrow(failure);
       index.markDamaged();
       throw new ShardIndex.DamagedException(damage);
     }
-    compacting = Set.copyOf(known.compacting());
     List<Integer> numbers = new ArrayList<>();
     for (var name : files.list(ContainerFormat.FOLDER)) {
       ContainerFormat.number(name).ifPresent(numbers::add);
     }
     numbers.sort(null);
-    lastNumber =
-        Math.max(known.indexedUpTo().container(), numbers.isEmpty() ? 0 : numbers.getLast());
+    lastNumber = Math.max(indexedUpTo.container(), numbers.isEmpty() ? 0 : numbers.getLast());
     for (int at = 0; at < numbers.size(); at++) {
       int number = numbers.get(at);
       int leftCount = numbers.size() - at;
       int percent = (int) (100L * at / numbers.size());
-      if (number > known.indexedUpTo().container()
+      if (number > indexedUpTo.container()
           && leftCount > SHORT_REPLAY_CONTAINERS
           && !progress.mayContinue(percent)) {
         index.flush();
         throw new ReplayProgress.Stopped(percent);
       }
-      recover(number, known, leftCount == 1);
+      recover(number, indexedUpTo, leftCount == 1);
     }
     for (int number : containers.withoutFile()) {
       recoverMissing(number);
@@ -222,8 +230,7 @@ final class ContainerLog {
     checkSpace();
   }
 
-  private void recover(int number, ShardIndex.State known, boolean last) throws IOException {
-    var position = known.indexedUpTo();
+  private void recover(int number, LogPosition position, boolean last) throws IOException {
     boolean isIndexed = containers.contains(number);
     if (number < position.container()) {
       // Not read, because a disk has tens of thousands of containers. Reads and scrubs find damage.
@@ -294,7 +301,7 @@ final class ContainerLog {
       // next record header declares them durable.
       file.truncate(scan.end());
       for (var gap : scan.torn()) {
-        fill(file, number, gap);
+        file.write(List.of(Fillers.header(number, gap, gap.from())), gap.from());
       }
       if (scan.end() <= ContainerFormat.HEADER_BYTES) {
         var header = ContainerFormat.encode(identity.cluster(), identity.disk(), number);
@@ -311,33 +318,24 @@ final class ContainerLog {
     }
   }
 
-  private static void fill(DiskFile file, int number, ContainerScan.Gap gap) throws IOException {
-    int headerBytes = RecordFormat.FILLER_HEADER_BYTES;
-    var header = ByteBuffer.allocate(headerBytes);
-    var filler = new ContainerRecord.Filler((int) gap.bytes() - headerBytes);
-    RecordFormat.encodeHeader(filler, new LogPosition(number, gap.from()), gap.from(), header);
-    file.write(List.of(header.flip()), gap.from());
-  }
-
   private void replay(int number, ContainerScan scan) throws IOException {
     var records = scan.records();
     for (int from = 0; from <= records.size(); from += RECORDS_PER_REPLAY_STEP) {
       int to = Math.min(records.size(), from + RECORDS_PER_REPLAY_STEP);
-      var change = new IndexUpdate(index, containers, compacting);
+      var change = new IndexUpdate(index, containers);
       for (var header : records.subList(from, to)) {
         change.add(header.record(), header.position(), header.headerBytes());
       }
       long end = to == records.size() ? scan.end() : records.get(to - 1).end();
       change.endContainerAt(number, end);
       change.applyUpTo(new LogPosition(number, end));
-      compacting = Set.copyOf(change.compacting());
     }
   }
 
   private void recoverMissing(int number) throws IOException {
     long liveBytes = containers.liveBytes(number);
     if (liveBytes == 0) {
-      forget(List.of(number));
+      containers.remove(number);
     } else {
       reportDamage(
           ContainerFormat.fileName(number)
@@ -391,7 +389,7 @@ final class ContainerLog {
   private final class Commit {
     private final List<ByteBuffer> buffers = new ArrayList<>();
     private final List<WriteRequest.Completion> completions = new ArrayList<>();
-    private final IndexUpdate change = new IndexUpdate(index, containers, compacting);
+    private final IndexUpdate change = new IndexUpdate(index, containers);
     private Optional<Container> container = Optional.empty();
     private long start;
     private long end;
@@ -417,7 +415,7 @@ final class ContainerLog {
         // Replacing a shard also writes a tombstone.
         case WriteRequest.Append append ->
             RecordFormat.maxHeaderBytes(append.record()) + tombstoneBytes;
-        case WriteRequest.Copy copy -> RecordFormat.maxHeaderBytes(copy.record());
+        case WriteRequest.Copy copy -> RecordFormat.maxHeaderBytes(copy.record()) + tombstoneBytes;
         case WriteRequest.Erase erase -> (long) tombstoneBytes * erase.keys().size();
         case WriteRequest.Task _ -> 0;
       };
@@ -476,13 +474,16 @@ final class ContainerLog {
     }
 
     private void addAppend(WriteRequest.Append append) throws IOException {
-      var record = append.record();
-      growTo(
-          end + RecordFormat.recordBytes(record, end) + RecordFormat.TOMBSTONE_BYTES,
-          record.label().owner().isPackOfCopies() ? Headroom.PACK : Headroom.UPLOAD);
+      boolean isPack = append.record().label().owner().isPackOfCopies();
+      addShard(append.record(), append.body(), isPack ? Headroom.PACK : Headroom.UPLOAD);
+    }
+
+    private void addShard(ContainerRecord.Shard record, MemorySegment body, Headroom headroom)
+        throws IOException {
+      growTo(end + RecordFormat.recordBytes(record, end) + RecordFormat.TOMBSTONE_BYTES, headroom);
       var before = change.find(record.key());
       var asOf = new LogPosition(container.orElseThrow().number, end);
-      write(record, append.body());
+      write(record, body);
       // The tombstone comes after the record, so that a crash between them leaves two shards rather
       // than none.
       tombstone(record.key(), before, asOf);
@@ -503,20 +504,8 @@ final class ContainerLog {
         throw new DiskFullException(
             files.description() + " has too little space to copy shards out of containers");
       }
-      growTo(end + RecordFormat.recordBytes(record, end), Headroom.NONE);
-      boolean stillNeeded =
-          switch (record) {
-            case ContainerRecord.Shard shard ->
-                change
-                    .find(shard.key())
-                    .filter(location -> location.position().equals(copy.from()))
-                    .isPresent();
-            case ContainerRecord.Tombstone tombstone ->
-                isNeeded(tombstone, copy.from().container());
-            case ContainerRecord.Filler _ -> false;
-          };
-      if (stillNeeded) {
-        write(record, copy.body());
+      if (change.find(record.key()).filter(now -> now.position().equals(copy.from())).isPresent()) {
+        addShard(record, copy.body(), Headroom.NONE);
         metrics.copiedBytes.increment(record.bodyBytes());
       }
     }
@@ -562,10 +551,7 @@ final class ContainerLog {
       }
       boolean keepsReserve = headroom != Headroom.NONE;
       long room = freeSpace(keepsReserve ? headroom : Headroom.UPLOAD).orElse(Long.MAX_VALUE);
-      long step =
-          keepsReserve || room > 0
-              ? config.preallocationBytes(length)
-              : Math.min(SMALL_STEP_BYTES, config.preallocationBytes(length));
+      long step = growthStep(keepsReserve || room > 0 ? containers.totals().liveBytes() : 0);
       long to = (length + step - 1) / step * step;
       if (keepsReserve && room < to - target.preallocated()) {
         state = DiskState.FULL;
@@ -586,7 +572,6 @@ final class ContainerLog {
         completions.clear();
         return;
       }
-      commits.incrementAndGet();
       device.stepBegan();
       long began = System.nanoTime();
       completions.forEach(completion -> completion.begin(began));
@@ -630,7 +615,6 @@ final class ContainerLog {
         fail(failure);
         return;
       }
-      compacting = Set.copyOf(change.compacting());
       target.setEnd(end);
       metrics.writtenBytes.increment((double) (end - start));
       metrics.commitRecords.record(recordCount);
@@ -644,6 +628,20 @@ final class ContainerLog {
       completions.forEach(completion -> completion.fail(reason));
       completions.clear();
       buffers.clear();
+    }
+  }
+
+  /** Returns the step in which the open container grows, so that small stores stay small. */
+  private long growthStep(long liveBytes) {
+    return Math.min(
+        config.preallocationBytes(), Math.max(SMALL_STEP_BYTES, Long.highestOneBit(liveBytes / 8)));
+  }
+
+  /** Frees the preallocated blocks if they are too many for what is left on the disk. */
+  void trimPreallocation() throws IOException {
+    if (open.isPresent()
+        && open.get().unusedBytes() > growthStep(containers.totals().liveBytes())) {
+      open.get().trim();
     }
   }
 
@@ -662,6 +660,15 @@ final class ContainerLog {
       }
     } catch (IOException failure) {
       LOG.warn("{}: the disk's shard index could not be flushed", files.description(), failure);
+    }
+  }
+
+  /** Makes sure that no replay begins before a position, or needs a tombstone there. */
+  private void flushIndexUpTo(LogPosition position) throws IOException {
+    if (flushedUpTo.compareTo(position) < 0) {
+      flushIndex();
+      flushedUpTo = index.indexedUpTo();
+      replayCost = 0;
     }
   }
 
@@ -685,6 +692,7 @@ final class ContainerLog {
         files.description(),
         open.map(container -> container.number).orElse(0),
         failure);
+    open.ifPresent(container -> containers.markDue(container.number));
     open = Optional.empty();
     state = DiskState.SUSPECT;
   }
@@ -700,12 +708,13 @@ final class ContainerLog {
   }
 
   /** Seals the open container; the next record opens a new container. */
-  void roll() throws IOException {
+  private void roll() throws IOException {
     if (open.isEmpty()) {
       return;
     }
     var sealed = open.get();
-    sealed.file.truncate(sealed.end());
+    sealed.trim();
+    containers.markDue(sealed.number);
     open = Optional.empty();
     sealed.file.finishWriting();
   }
@@ -798,12 +807,12 @@ final class ContainerLog {
   }
 
   private boolean isRoom(long freeBytes) {
-    return freeBytes >= config.preallocationBytes(config.containerBytes());
+    return freeBytes >= config.preallocationBytes();
   }
 
-  /** Any thread. */
-  long commits() {
-    return commits.get();
+  /** Returns a number that changes before the bytes of an erased shard do. Any thread. */
+  long fillCount() {
+    return fillCount.get();
   }
 
   /** Returns the free space without the reserve. Any thread. */
@@ -811,7 +820,7 @@ final class ContainerLog {
     return freeSpace(Headroom.UPLOAD).orElse(0);
   }
 
-  /** Returns the size of all containers, including their preallocated blocks. Any thread. */
+  /** Returns the space that all containers take, with their preallocated blocks. Any thread. */
   long usedBytes() {
     return containers.totals().usedBytes() + open.map(Container::unusedBytes).orElse(0L);
   }
@@ -844,83 +853,36 @@ final class ContainerLog {
     }
   }
 
-  /** Returns the number of the open container, empty if none is open. Any thread. */
-  Optional<Integer> openNumber() {
-    return open.map(container -> container.number);
+  private boolean isOpen(int number) {
+    return open.filter(container -> container.number == number).isPresent();
   }
 
-  /** Returns the containers whose compaction has begun and not ended. Writer only. */
-  Set<Integer> compacting() {
-    return compacting;
-  }
-
-  /** Returns the bytes of a container that must be copied before it is deleted. */
-  long neededBytes(int number, ContainerStats row) {
-    return row.liveBytes() + row.tombstones().sum(target -> isTombstoneNeeded(target, number));
-  }
-
-  /** Returns true if a tombstone is still needed when its container is deleted. Any thread. */
-  boolean isNeeded(ContainerRecord.Tombstone tombstone, int holder) {
-    return isTombstoneNeeded(tombstone.target(), holder);
-  }
-
-  private boolean isTombstoneNeeded(int target, int holder) {
-    if (target != holder && containers.contains(target)) {
-      return true;
+  void rollIfOpen(int number) throws IOException {
+    if (isOpen(number)) {
+      roll();
     }
-    // While a compaction is unfinished, an erased shard may be in two containers, but the tombstone
-    // names only one.
-    for (int compacted : compacting) {
-      if (compacted != holder) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Records that the compaction of a container begins. */
-  void beginCompaction(int number) throws IOException {
-    Set<Integer> now = new HashSet<>(compacting);
-    now.add(number);
-    index.apply(new ShardIndex.Change(Map.of(), Map.of(), Optional.empty(), Optional.of(now)));
-    compacting = Set.copyOf(now);
   }
 
   /**
-   * Deletes containers that hold nothing needed.
-   *
-   * <p>Flushes the index first. After that, no crash can restore an index that points into these
-   * containers or is replayed from them.
+   * Deletes a container in which nothing was needed when it had the given row. Returns false if it
+   * has grown since, or if it is open and the next erasure would only have to create another.
    */
-  void drop(List<Integer> numbers) throws IOException {
-    flushIndex();
-    replayCost = 0;
-    for (int number : numbers) {
-      if (containers.hasFile(number)) {
-        metrics.reclaimedBytes.increment((double) containers.endOffset(number));
-        containers.detach(number);
-        files.delete(ContainerFormat.fileName(number));
-      }
+  boolean drop(int number, ContainerStats row) throws IOException {
+    boolean staysOpen =
+        row.recordBytes() == 0 || (row.deadBytes() == 0 && containers.totals().liveBytes() > 0);
+    if (containers.endOffset(number) != row.endOffset() || (isOpen(number) && staysOpen)) {
+      return false;
     }
+    rollIfOpen(number);
+    flushIndexUpTo(new LogPosition(number, row.endOffset()));
+    containers.detach(number);
+    files.delete(ContainerFormat.fileName(number));
     files.syncFolder(ContainerFormat.FOLDER);
-    forget(numbers);
+    containers.remove(number);
+    metrics.reclaimedBytes.increment((double) (row.endOffset() - row.holes().punchedBytes()));
     // Pack compaction also writes to full disks, and would take the space before waiting uploads.
     checkSpace();
-  }
-
-  private void forget(List<Integer> numbers) throws IOException {
-    Map<Integer, Optional<ContainerStats>> gone = new HashMap<>();
-    Map<Integer, ContainerStats> rows = new HashMap<>();
-    Set<Integer> stillCompacting = new HashSet<>(compacting);
-    for (int number : numbers) {
-      rows.put(number, containers.row(number));
-      gone.put(number, Optional.empty());
-      stillCompacting.remove(number);
-    }
-    index.apply(
-        new ShardIndex.Change(Map.of(), gone, Optional.empty(), Optional.of(stillCompacting)));
-    rows.forEach(containers::remove);
-    compacting = Set.copyOf(stillCompacting);
+    return true;
   }
 
   /** Any thread, after the writer has ended. */

@@ -32,8 +32,8 @@ sealed interface ContainerRecord {
   /**
    * Marks a shard as erased, so that an index rebuilt from the containers does not contain it.
    *
-   * @param target the container that held the shard at that time; the tombstone is needed until
-   *     that container is deleted
+   * @param target the container that held the shard at that time; the tombstone is needed until the
+   *     shard's record has become a filler, or that container is deleted
    * @param asOf records of the key before this position are erased, later ones are not
    */
   record Tombstone(ShardKey key, int target, LogPosition asOf) implements ContainerRecord {
@@ -44,7 +44,8 @@ sealed interface ContainerRecord {
   }
 
   /**
-   * Covers an unfinished record between complete ones, so that it does not count as damage later.
+   * Covers records that are no longer needed or were never finished, so that their region does not
+   * count as damage, whatever it holds.
    */
   record Filler(int bodyBytes) implements ContainerRecord {}
 }

@@ -52,27 +52,46 @@ record ContainerScan(
       throws IOException {
     long length = file.length();
     List<RecordFormat.Header> records = new ArrayList<>();
-    List<Gap> gaps = new ArrayList<>();
-    long at = from;
-    while (at < length) {
-      var header = readHeader(file, new LogPosition(number, at));
-      if (header.isPresent() && header.get().end() <= length) {
-        records.add(header.get());
-        at = header.get().end();
-        continue;
-      }
-      var next = nextHeader(file, number, at + RecordFormat.ALIGNMENT, length);
-      if (next.isEmpty()) {
-        break;
-      }
-      gaps.add(new Gap(at, next.getAsLong()));
-      at = next.getAsLong();
-    }
+    var gaps = walk(file, number, from, length, records::add);
+    // What follows the last record may be preallocated.
+    gaps.removeIf(gap -> gap.to == length);
     long durable = acknowledged;
     for (var header : records) {
       durable = Math.max(durable, header.durableBefore());
     }
     return classify(file, from, records, gaps, durable, length, sealed);
+  }
+
+  interface Visitor {
+    void visit(RecordFormat.Header header) throws IOException;
+  }
+
+  /**
+   * Passes the headers between two offsets to a visitor, and returns the regions without a readable
+   * record. Reads no bodies, and so no holes.
+   */
+  static List<Gap> walk(DiskFile file, int number, long from, long to, Visitor visitor)
+      throws IOException {
+    List<Gap> gaps = new ArrayList<>();
+    for (long at = from; at < to; ) {
+      var position = new LogPosition(number, at);
+      var header = readHeader(file, position);
+      if (header.isPresent() && header.get().end() <= to) {
+        visitor.visit(header.get());
+        at = header.get().end();
+        continue;
+      }
+      var next = nextHeader(file, number, at + RecordFormat.ALIGNMENT, Math.min(to, file.length()));
+      var gap = new Gap(at, next.orElse(to));
+      if (next.isPresent() && Fillers.isUnfinished(gap)) {
+        var filler = new ContainerRecord.Filler(0);
+        visitor.visit(new RecordFormat.Header(filler, position, at, (int) gap.bytes()));
+      } else {
+        gaps.add(gap);
+      }
+      at = gap.to;
+    }
+    return gaps;
   }
 
   private static ContainerScan classify(
@@ -93,7 +112,7 @@ record ContainerScan(
         intact.add(header);
         end = Math.max(end, header.end());
       } else {
-        unreadable.add(new Gap(header.position().offset(), header.end()));
+        unreadable.add(header.region());
       }
     }
     List<Gap> damage = new ArrayList<>();
@@ -182,7 +201,7 @@ record ContainerScan(
   }
 
   /** Returns the offset of the first intact header at or after an offset. */
-  static OptionalLong nextHeader(DiskFile file, int number, long from, long length)
+  private static OptionalLong nextHeader(DiskFile file, int number, long from, long length)
       throws IOException {
     var window = ByteBuffer.allocate(SEARCH_BYTES);
     for (long at = from; at < length; at += SEARCH_BYTES) {

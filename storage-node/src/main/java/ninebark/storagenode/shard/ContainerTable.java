@@ -2,101 +2,82 @@ package ninebark.storagenode.shard;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import ninebark.storagenode.DiskStatus;
+import java.util.function.Consumer;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
 
 /**
- * The containers of a disk, with running totals and a queue of candidates for compaction.
+ * The containers of a disk, with running totals and the queues of those that have space to free.
  *
- * <p>A drive of 20 TB has 75,000 containers, so no write, status or round of compaction may visit
- * them all. Each change of a container adjusts the totals and the container's place in the queue
- * instead. The heap holds about 100 bytes for a container, and 150 more once it has been read.
- *
- * <p>The sizes of tombstones stay in the rows of the shard index, because they can be far larger
- * than everything else. The totals only need to know how many tombstones become garbage when a
- * container is deleted, which is one sum for each container. The queue ignores tombstones, so
- * compaction reads the row of a candidate, and defers a container that is full of needed ones.
+ * <p>A drive of 20 TB has 75,000 full containers, and several times as many once they have holes.
+ * So no write, status or round of maintenance may visit them all. Each change of a container
+ * adjusts the totals and the queues instead. The heap holds about 90 bytes for a container.
  *
  * <p>Threads: the disk's writer, unless stated otherwise.
  */
 final class ContainerTable {
+  /** Beyond so many waiting erasures, the reclaimer has to search the containers for them. */
+  private static final int MAX_ERASED_OFFSETS = 32_768;
+
+  /** Far more than stay open, so a file that is forgotten has been closed long before. */
+  private static final int MAX_RECENT_FILES = 1024;
+
+  /** A container with less garbage is never compacted. */
+  private static final int MIN_GARBAGE_PERCENT = 5;
+
   /**
    * Totals over all containers that have a file.
    *
-   * @param usedBytes the bytes up to the end of each container's records
-   * @param tombstoneBytes the bytes of the tombstones whose target still exists
+   * @param usedBytes the bytes up to the end of each container's records, without the holes
+   * @param dueCount the containers that wait for the {@link Reclaimer}
+   * @param mostGarbagePercent that of the first candidate for {@link Compaction}, or 0
    */
-  record Totals(long usedBytes, long liveBytes, long tombstoneBytes, int containerCount) {
-    long reclaimableBytes() {
-      long headerBytes = (long) containerCount * ContainerFormat.HEADER_BYTES;
-      return Math.max(0, usedBytes - headerBytes - liveBytes - tombstoneBytes);
-    }
-  }
+  record Totals(
+      long usedBytes,
+      long liveBytes,
+      long reclaimableBytes,
+      int containerCount,
+      int dueCount,
+      int mostGarbagePercent) {}
+
+  /** A container at one moment, and the offsets of its erased shards as far as they are known. */
+  record Work(ContainerStats row, List<Long> erasedOffsets) {}
 
   /** One container that the index knows, or that was just created. */
   private static final class Entry {
     final int number;
-    volatile long endOffset = ContainerFormat.HEADER_BYTES;
-    long liveBytes;
+    volatile int endOffset = ContainerFormat.HEADER_BYTES;
+    int usedBytes = ContainerFormat.HEADER_BYTES;
+    int liveBytes;
+    int reclaimableBytes;
 
-    /** The tombstones in other containers that are needed as long as this container exists. */
-    long targetingBytes;
+    /** The share that compaction would free; 0 unless the container is a candidate for it. */
+    byte garbagePercent;
 
     /** False while the container's file is missing or not examined yet. */
     volatile boolean hasFile;
-
-    /** Null until the file is first used. Guarded by this entry. */
-    DiskFile file;
 
     Entry(int number) {
       this.number = number;
     }
 
-    long livePermille() {
-      return liveBytes * 1000 / Math.max(1, endOffset - ContainerFormat.HEADER_BYTES);
-    }
-  }
-
-  /**
-   * Sums by the number of a container, in pages of neighbouring numbers. A start adds up millions
-   * of sizes of tombstones, and a look-up of an entry for each of them would take most of its time.
-   */
-  private static final class SumsByNumber {
-    private static final int PAGE_SIZE = 256;
-
-    /** Null for a page without any container. */
-    private long[][] pages = new long[1][];
-
-    void include(int number) {
-      int page = number / PAGE_SIZE;
-      if (page >= pages.length) {
-        pages = Arrays.copyOf(pages, 2 * page);
-      }
-      if (pages[page] == null) {
-        pages[page] = new long[PAGE_SIZE];
-      }
-    }
-
-    /** Adds to the sum of a container; a container that was never included may be ignored. */
-    void add(int number, long bytes) {
-      int page = number / PAGE_SIZE;
-      if (page < pages.length && pages[page] != null) {
-        pages[page][number % PAGE_SIZE] += bytes;
-      }
-    }
-
-    long get(int number) {
-      return pages[number / PAGE_SIZE][number % PAGE_SIZE];
+    void set(ContainerStats row) {
+      endOffset = Math.toIntExact(row.endOffset());
+      usedBytes = (int) (endOffset - row.holes().punchedBytes());
+      liveBytes = (int) row.liveBytes();
+      long percent = 100 * row.holes().refusedBytes() / usedBytes;
+      garbagePercent = (byte) (percent < MIN_GARBAGE_PERCENT || liveBytes == 0 ? 0 : percent);
+      long garbage = row.erasedBytes() + (garbagePercent > 0 ? row.holes().refusedBytes() : 0);
+      // To a rebuilt index, the holes also count as erased until they have been punched again.
+      reclaimableBytes = (int) Math.min(garbage, usedBytes - liveBytes);
     }
   }
 
@@ -104,17 +85,30 @@ final class ContainerTable {
   private final ShardIndex index;
   private final Map<Integer, Entry> entries = new ConcurrentHashMap<>();
 
-  /** The containers with enough garbage that they may ever be compacted, the emptiest first. */
+  /** The least recently used first. Guarded by itself. */
+  private final LinkedHashMap<Integer, DiskFile> recentFiles = new LinkedHashMap<>();
+
+  /** The container whose file the log may be writing to. Guarded by {@link #recentFiles}. */
+  private int writtenNumber;
+
+  private final TreeSet<Integer> due = new TreeSet<>();
+  private final Map<Integer, List<Long>> erasedOffsets = new HashMap<>();
+  private int erasedOffsetCount;
+
+  /** The container that the reclaimer works on, of which it must learn every further erasure. */
+  private int takenNumber;
+
+  /** The candidates for compaction, the one with the most garbage first. */
   private final TreeSet<Entry> candidates =
       new TreeSet<>(
-          Comparator.comparingLong(Entry::livePermille).thenComparingInt(entry -> entry.number));
+          Comparator.<Entry>comparingInt(entry -> -entry.garbagePercent)
+              .thenComparingInt(entry -> entry.number));
 
-  private final Set<Entry> deferred = new HashSet<>();
   private long usedBytes;
   private long liveBytes;
-  private long tombstoneBytes;
+  private long reclaimableBytes;
   private int fileCount;
-  private volatile Totals totals = new Totals(0, 0, 0, 0);
+  private volatile Totals totals = new Totals(0, 0, 0, 0, 0, 0);
 
   /** The row of the newest changed container is kept, because every commit changes it. */
   private int newestNumber;
@@ -128,126 +122,106 @@ final class ContainerTable {
 
   /** Reads the containers of the index. None of them has a file before {@link #attach}. */
   void load() throws IOException {
-    var targeting = new SumsByNumber();
-    index.forEachContainer(
-        (row, number) -> {
-          var entry = new Entry(number);
-          entry.endOffset = row.endOffset();
-          entry.liveBytes = row.liveBytes();
-          entries.put(number, entry);
-          var sizes = row.tombstones();
-          for (int at = 0; at < sizes.targetCount(); at++) {
-            if (sizes.target(at) < number) {
-              targeting.add(sizes.target(at), sizes.bytes(at));
-            }
-          }
-          targeting.include(number);
-        });
-    for (var entry : entries.values()) {
-      entry.targetingBytes = targeting.get(entry.number);
-      tombstoneBytes += entry.targetingBytes;
-    }
-    publish();
+    index.forEachContainer((row, number) -> update(number, row, List.of()));
   }
 
   /** Notes that the file of a container exists. It is opened when it is used. */
   void attach(int number) {
-    var entry = entries.computeIfAbsent(number, Entry::new);
-    leaveTotals(entry);
-    entry.hasFile = true;
-    enterTotals(entry);
-    publish();
+    change(number, entry -> entry.hasFile = true);
   }
 
   /** Notes the open file of a container, which may be new. */
   void attach(int number, DiskFile file) {
-    var entry = entries.computeIfAbsent(number, Entry::new);
-    synchronized (entry) {
-      entry.file = file;
+    synchronized (recentFiles) {
+      writtenNumber = number;
+      remember(number, file);
     }
     attach(number);
   }
 
-  /** Closes the file of a container. Its tombstones count until {@link #remove}. */
+  /** Closes the file of a container, which is about to be deleted. */
   void detach(int number) throws IOException {
-    var entry = entries.get(number);
-    leaveTotals(entry);
-    synchronized (entry) {
-      entry.hasFile = false;
-      publish();
-      if (entry.file != null) {
-        entry.file.close();
-      }
+    change(number, entry -> entry.hasFile = false);
+    DiskFile file;
+    synchronized (recentFiles) {
+      file = recentFiles.remove(number);
+    }
+    if (file != null) {
+      file.close();
     }
   }
 
-  /** Removes a container without a file, whose last row is given. */
-  void remove(int number, ContainerStats row) {
-    var entry = entries.remove(number);
-    if (entry != null) {
-      tombstoneBytes -= entry.targetingBytes;
-      var sizes = row.tombstones();
-      for (int at = 0; at < sizes.targetCount(); at++) {
-        countTombstones(number, sizes.target(at), -sizes.bytes(at));
-      }
-      publish();
-    }
+  /** Removes a container without a file, also from the index. */
+  void remove(int number) throws IOException {
+    store(number, Optional.empty());
+    entries.remove(number);
+    leaveQueue(number);
     if (number == newestNumber) {
       newestRow = ContainerStats.EMPTY;
     }
   }
 
-  /**
-   * Follows a change of a container's row in the index.
-   *
-   * @param newTombstones the bytes of the tombstones that the change has added, by target
-   */
-  void update(int number, ContainerStats row, Map<Integer, Long> newTombstones) {
-    var entry = entries.computeIfAbsent(number, Entry::new);
-    leaveTotals(entry);
-    entry.endOffset = row.endOffset();
-    entry.liveBytes = row.liveBytes();
-    enterTotals(entry);
-    newTombstones.forEach((target, bytes) -> countTombstones(number, target, bytes));
+  /** Follows a change of a container's row, which has erased the shards at some offsets. */
+  void update(int number, ContainerStats row, List<Long> offsets) {
+    if (!offsets.isEmpty() && (erasedOffsetCount < MAX_ERASED_OFFSETS || number == takenNumber)) {
+      erasedOffsets.computeIfAbsent(number, _ -> new ArrayList<>()).addAll(offsets);
+      erasedOffsetCount += offsets.size();
+    }
+    if (row.liveBytes() == 0 || row.erasedBytes() > 0) {
+      due.add(number);
+    }
+    set(number, row);
+  }
+
+  /** Stores the holes of a container, and counts its tombstones as handled if all are obsolete. */
+  void record(int number, ContainerStats.Holes holes, boolean areTombstonesObsolete)
+      throws IOException {
+    var now = row(number);
+    var row = new ContainerStats(now.endOffset(), now.liveBytes(), now.tombstones(), holes);
+    row = areTombstonesObsolete ? row.withoutTombstones() : row;
+    store(number, Optional.of(row));
+    set(number, row);
+  }
+
+  private void store(int number, Optional<ContainerStats> row) throws IOException {
+    index.apply(new ShardIndex.Change(Map.of(), Map.of(number, row), Optional.empty()));
+  }
+
+  private void set(int number, ContainerStats row) {
+    if (row.needsMerging()) {
+      due.add(number);
+    }
     if (number >= newestNumber) {
       newestNumber = number;
       newestRow = row;
     }
+    change(number, entry -> entry.set(row));
+  }
+
+  private void change(int number, Consumer<Entry> change) {
+    var entry = entries.computeIfAbsent(number, Entry::new);
+    count(entry, -1);
+    candidates.remove(entry);
+    change.accept(entry);
+    count(entry, 1);
+    if (entry.hasFile && entry.garbagePercent > 0) {
+      candidates.add(entry);
+    }
     publish();
   }
 
-  /** A tombstone is written after its shard, so only an older container can be its target. */
-  private void countTombstones(int holder, int target, long bytes) {
-    var entry = target < holder ? entries.get(target) : null;
-    if (entry != null) {
-      entry.targetingBytes += bytes;
-      tombstoneBytes += bytes;
-    }
-  }
-
-  private void leaveTotals(Entry entry) {
+  private void count(Entry entry, int sign) {
     if (entry.hasFile) {
-      usedBytes -= entry.endOffset;
-      liveBytes -= entry.liveBytes;
-      fileCount--;
-      candidates.remove(entry);
-      deferred.remove(entry);
-    }
-  }
-
-  private void enterTotals(Entry entry) {
-    if (entry.hasFile) {
-      usedBytes += entry.endOffset;
-      liveBytes += entry.liveBytes;
-      fileCount++;
-      if (entry.livePermille() < 10L * DiskStatus.MIN_LIVE_PERCENT_NEARLY_FULL) {
-        candidates.add(entry);
-      }
+      usedBytes += (long) sign * entry.usedBytes;
+      liveBytes += (long) sign * entry.liveBytes;
+      reclaimableBytes += (long) sign * entry.reclaimableBytes;
+      fileCount += sign;
     }
   }
 
   private void publish() {
-    totals = new Totals(usedBytes, liveBytes, tombstoneBytes, fileCount);
+    int percent = candidates.isEmpty() ? 0 : candidates.first().garbagePercent;
+    totals = new Totals(usedBytes, liveBytes, reclaimableBytes, fileCount, due.size(), percent);
   }
 
   /** Any thread. */
@@ -275,18 +249,24 @@ final class ContainerTable {
 
   /** Returns a container's file, empty if it is missing or was deleted. Any thread. */
   Optional<DiskFile> file(int number) throws IOException {
-    var entry = entries.get(number);
-    if (entry == null) {
-      return Optional.empty();
-    }
-    synchronized (entry) {
-      if (!entry.hasFile) {
+    synchronized (recentFiles) {
+      if (!hasFile(number)) {
         return Optional.empty();
       }
-      if (entry.file == null) {
-        entry.file = files.finished(ContainerFormat.fileName(number));
+      var known = recentFiles.get(number);
+      var file = known != null ? known : files.finished(ContainerFormat.fileName(number));
+      remember(number, file);
+      return Optional.of(file);
+    }
+  }
+
+  private void remember(int number, DiskFile file) {
+    recentFiles.putLast(number, file);
+    while (recentFiles.size() > MAX_RECENT_FILES) {
+      var oldest = recentFiles.pollFirstEntry();
+      if (oldest.getKey() == writtenNumber) {
+        recentFiles.putLast(writtenNumber, oldest.getValue());
       }
-      return Optional.of(entry.file);
     }
   }
 
@@ -319,44 +299,62 @@ final class ContainerTable {
         .toList();
   }
 
-  /**
-   * Returns the first candidates for compaction, the emptiest first.
-   *
-   * @param belowLivePercent only containers of which less than this is live
-   */
-  List<Integer> candidates(int belowLivePercent, int limit) {
-    List<Integer> first = new ArrayList<>();
-    for (var entry : candidates) {
-      if (first.size() == limit || entry.livePermille() >= 10L * belowLivePercent) {
-        break;
-      }
-      first.add(entry.number);
+  /** Queues a container for the reclaimer, unless it has been deleted. */
+  void markDue(int number) {
+    if (contains(number)) {
+      due.add(number);
+      publish();
     }
-    return first;
   }
 
-  /** Takes a candidate out of the queue until it changes, or until {@link #requeueDeferred}. */
+  Optional<Integer> nextDue(int after) {
+    return Optional.ofNullable(due.higher(after));
+  }
+
+  /** Takes a container out of the reclaimer's queue, until it changes again. */
+  Work take(int number) throws IOException {
+    var offsets = erasedOffsets(number);
+    takenNumber = number;
+    leaveQueue(number);
+    return new Work(row(number), offsets);
+  }
+
+  private void leaveQueue(int number) {
+    erasedOffsetCount -= erasedOffsets(number).size();
+    erasedOffsets.remove(number);
+    due.remove(number);
+    publish();
+  }
+
+  /** Returns the offsets of the shards that were erased since a container was last taken. */
+  List<Long> erasedOffsets(int number) {
+    return erasedOffsets.getOrDefault(number, List.of());
+  }
+
+  /** Returns the first candidate for compaction. */
+  Optional<Integer> emptiest() {
+    return candidates.stream().findFirst().map(entry -> entry.number);
+  }
+
+  /** Stops counting on the garbage of a container, and compacting it, until its row changes. */
   void defer(int number) {
-    var entry = entries.get(number);
-    if (candidates.remove(entry)) {
-      deferred.add(entry);
+    if (contains(number)) {
+      change(
+          number,
+          entry -> {
+            entry.reclaimableBytes = 0;
+            entry.garbagePercent = 0;
+          });
     }
-  }
-
-  void requeueDeferred() {
-    candidates.addAll(deferred);
-    deferred.clear();
   }
 
   /** Closes all files, also after a failure. Any thread, after the writer has ended. */
   void close() throws IOException {
     Optional<IOException> firstFailure = Optional.empty();
-    for (var entry : entries.values()) {
-      synchronized (entry) {
+    synchronized (recentFiles) {
+      for (var file : recentFiles.values()) {
         try {
-          if (entry.hasFile && entry.file != null) {
-            entry.file.close();
-          }
+          file.close();
         } catch (IOException failure) {
           firstFailure = firstFailure.or(() -> Optional.of(failure));
         }

@@ -38,8 +38,11 @@ final class DiskMetrics {
     damaged = counter("ninebark.disk.damaged", "Damaged shards and gaps found");
     tornBytes = counter("ninebark.disk.torn.bytes", "Unacknowledged bytes removed after a crash");
     failedSyncs = counter("ninebark.disk.failed.syncs", "Failed syncs and writes");
-    reclaimedBytes = counter("ninebark.disk.reclaimed.bytes", "Bytes freed by compaction");
-    copiedBytes = counter("ninebark.disk.compacted.bytes", "Bytes copied by compaction");
+    reclaimedBytes = counter("ninebark.disk.reclaimed.bytes", "Bytes returned to the file system");
+    copiedBytes =
+        counter(
+            "ninebark.disk.compacted.bytes",
+            "Bytes copied because the file system cannot punch holes");
   }
 
   private Counter counter(String name, String description) {

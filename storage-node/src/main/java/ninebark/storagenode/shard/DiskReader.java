@@ -40,11 +40,15 @@ import ninebark.storagenode.trace.Trace;
  *
  * <p>Reads run on a few threads of the disk. A virtual thread that reads a file occupies one of the
  * process' few carrier threads, so a stalled disk would block them all.
+ *
+ * <p>A shard may be erased or replaced during a read, and its record may then become a hole. So a
+ * failed check is damage only if the index still points to the record, and a read without checks
+ * asks the index again if any hole may have been punched meanwhile.
  */
 final class DiskReader {
   /**
-   * The number of times that compaction may move a shard during a read, before its container counts
-   * as missing.
+   * The number of times that a read finds the file of a container closed before it counts as
+   * missing.
    */
   private static final int ATTEMPTS = 3;
 
@@ -217,6 +221,7 @@ final class DiskReader {
   /** Counts no damage, because a checked read follows each failure. */
   private void readUnchecked(ShardKey key, int offset, MemorySegment into, ReadAhead ahead)
       throws IOException {
+    long fillCount = log.fillCount();
     var location = locate(key);
     int length = (int) into.byteSize();
     var file = log.file(location.position().container());
@@ -224,7 +229,8 @@ final class DiskReader {
       var range = ahead.within(0, location.shardBytes()).around(offset, length);
       long body = location.bodyOffset();
       file.get().readAhead(body + range.from(), body + range.to());
-      if (file.get().read(into.asByteBuffer(), body + offset) == length) {
+      if (file.get().read(into.asByteBuffer(), body + offset) == length
+          && (fillCount == log.fillCount() || locate(key).equals(location))) {
         metrics.readBytes.increment(length);
         return;
       }
@@ -238,13 +244,19 @@ final class DiskReader {
    * so does reading it.
    */
   Optional<CachedShard> cached(ShardKey key) {
+    long fillCount = log.fillCount();
     var location = index.findCached(key);
     if (location.isEmpty()) {
       return Optional.empty();
     }
     try {
       return log.file(location.get().position().container())
-          .map(file -> (offset, into) -> readCached(file, location.get(), offset, into));
+          .map(
+              file ->
+                  (offset, into) ->
+                      readCached(file, location.get(), offset, into)
+                          && (fillCount == log.fillCount()
+                              || index.findCached(key).equals(location)));
     } catch (IOException _) {
       // The ordinary read that follows reports the failure.
       return Optional.empty();
@@ -286,11 +298,6 @@ final class DiskReader {
     return onReader(work);
   }
 
-  /** Returns the number of requests that the reader threads have got. */
-  long readCount() {
-    return readers.getTaskCount();
-  }
-
   void close() {
     readers.shutdown();
     Uninterruptibly.await(() -> readers.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS));
@@ -307,18 +314,23 @@ final class DiskReader {
   }
 
   private <T> T attempt(ShardKey key, Use<T> use) throws IOException {
-    for (int attempt = 1; ; attempt++) {
+    for (int attempt = 1; ; ) {
       var location = locate(key);
       var file = log.file(location.position().container());
       try {
         if (file.isPresent()) {
           return use.apply(file.get(), location);
         }
+      } catch (ShardDamagedException damage) {
+        if (locate(key).equals(location)) {
+          metrics.damaged.increment();
+          throw damage;
+        }
       } catch (ClosedChannelException | NoSuchFileException _) {
-        // The container was deleted during the read. Compaction has moved the shard, or a user has
-        // deleted the file.
+        // The container was deleted during the read, by the reclaimer or by a user.
       }
-      if (attempt == ATTEMPTS) {
+      if (locate(key).equals(location) && attempt++ == ATTEMPTS) {
+        metrics.damaged.increment();
         throw damaged(key, "container " + location.position().container() + " is missing");
       }
     }
@@ -402,7 +414,6 @@ final class DiskReader {
   }
 
   private ShardDamagedException damaged(ShardKey key, String description) {
-    metrics.damaged.increment();
     return new ShardDamagedException(identity.disk() + ": shard " + key + ": " + description);
   }
 

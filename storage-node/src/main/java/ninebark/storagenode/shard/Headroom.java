@@ -4,8 +4,8 @@ import ninebark.storagenode.DiskStatus;
 
 /**
  * The space that a write leaves free beside the disk's reserve. Compaction copies before it frees:
- * first blobs into new packs, then shards into new containers. So each step keeps space for the
- * next.
+ * blobs into new packs, and then shards into new containers if the file system cannot punch holes.
+ * So each step keeps space for the next.
  */
 enum Headroom {
   UPLOAD(4),

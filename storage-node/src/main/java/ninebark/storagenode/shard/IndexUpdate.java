@@ -1,12 +1,12 @@
 package ninebark.storagenode.shard;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.TreeMap;
 import ninebark.storagenode.ShardKey;
 
@@ -20,14 +20,17 @@ final class IndexUpdate {
   /** The changes of one container. Its row is read only once, when they are applied. */
   private static final class ContainerChange {
     final Map<Integer, Long> tombstoneBytes = new HashMap<>();
+    final List<Long> erasedOffsets = new ArrayList<>();
     long liveBytes;
+    long punchedBytes;
     OptionalLong endOffset = OptionalLong.empty();
 
     ContainerStats appliedTo(ContainerStats row) {
       return new ContainerStats(
           endOffset.orElse(row.endOffset()),
           row.liveBytes() + liveBytes,
-          row.tombstones().plus(tombstoneBytes));
+          row.tombstones().plus(tombstoneBytes),
+          row.holes().plusPunched(punchedBytes));
     }
   }
 
@@ -35,21 +38,10 @@ final class IndexUpdate {
   private final ContainerTable containers;
   private final Map<ShardKey, Optional<ShardLocation>> shards = new HashMap<>();
   private final Map<Integer, ContainerChange> changes = new TreeMap<>();
-  private final Set<Integer> compacting;
 
-  /**
-   * Containers with outdated records of rewritten shards, until the tombstone for the record
-   * follows.
-   */
-  private final Map<ShardKey, Integer> superseded = new HashMap<>();
-
-  /**
-   * @param compacting the containers whose compaction has begun, before this change
-   */
-  IndexUpdate(ShardIndex index, ContainerTable containers, Set<Integer> compacting) {
+  IndexUpdate(ShardIndex index, ContainerTable containers) {
     this.index = index;
     this.containers = containers;
-    this.compacting = new HashSet<>(compacting);
   }
 
   /** Returns the location of a shard after this change. */
@@ -64,13 +56,7 @@ final class IndexUpdate {
     int container = position.container();
     switch (record) {
       case ContainerRecord.Shard(var label, var _) -> {
-        var before = find(label.key());
-        if (before.isPresent()) {
-          becomeGarbage(before.get());
-          if (before.get().position().container() != container) {
-            superseded.put(label.key(), before.get().position().container());
-          }
-        }
+        find(label.key()).ifPresent(this::becomeGarbage);
         shards.put(
             label.key(), Optional.of(new ShardLocation(position, headerBytes, label.shardBytes())));
         change(container).liveBytes += recordBytes;
@@ -81,11 +67,12 @@ final class IndexUpdate {
           becomeGarbage(before.get());
           shards.put(key, Optional.empty());
         }
-        superseded.remove(key, target);
         change(container).tombstoneBytes.merge(target, recordBytes, Long::sum);
       }
       case ContainerRecord.Filler _ -> {
-        // A filler is not indexed.
+        // Assumed until the reclaimer has looked, so that a rebuilt disk does not seem overfull.
+        var region = new ContainerScan.Gap(position.offset(), position.offset() + recordBytes);
+        change(container).punchedBytes += Fillers.holeIn(region).bytes();
       }
     }
     endContainerAt(container, position.offset() + recordBytes);
@@ -102,25 +89,16 @@ final class IndexUpdate {
       var before = containers.row(change.getKey());
       rows.put(change.getKey(), Optional.of(change.getValue().appliedTo(before)));
     }
-    // There is no tombstone for these records: compaction has copied them and may not have ended.
-    boolean compactingChanged = compacting.addAll(superseded.values());
-    index.apply(
-        new ShardIndex.Change(
-            shards,
-            rows,
-            Optional.of(position),
-            compactingChanged ? Optional.of(compacting) : Optional.empty()));
+    index.apply(new ShardIndex.Change(shards, rows, Optional.of(position)));
     changes.forEach(
         (number, change) ->
-            containers.update(number, rows.get(number).orElseThrow(), change.tombstoneBytes));
-  }
-
-  Set<Integer> compacting() {
-    return compacting;
+            containers.update(number, rows.get(number).orElseThrow(), change.erasedOffsets));
   }
 
   private void becomeGarbage(ShardLocation location) {
-    change(location.position().container()).liveBytes -= location.recordBytes();
+    var change = change(location.position().container());
+    change.liveBytes -= location.recordBytes();
+    change.erasedOffsets.add(location.position().offset());
   }
 
   private ContainerChange change(int container) {

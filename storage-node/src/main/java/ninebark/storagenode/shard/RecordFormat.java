@@ -51,7 +51,7 @@ import ninebark.storagenode.file.DiskFile;
  * </pre>
  *
  * <p>A filler has zeros for stripe, group and shard, then only the checksum. Its body is the region
- * that it covers.
+ * that it covers, whose whole pages may be a hole in the file.
  *
  * <p>The checksums of the blocks are in the header and not between the blocks. So one call reads a
  * range of a shard directly into the caller's buffer, and a misplaced block cannot bring its own
@@ -92,6 +92,10 @@ final class RecordFormat {
       return RecordFormat.recordBytes(headerBytes, record.bodyBytes());
     }
 
+    ContainerScan.Gap region() {
+      return new ContainerScan.Gap(position.offset(), end());
+    }
+
     long end() {
       return position.offset() + recordBytes();
     }
@@ -127,7 +131,8 @@ final class RecordFormat {
    * Returns true if the body is aligned to pages, so that it can be written without the page cache.
    */
   private static boolean isPageAligned(ContainerRecord record) {
-    return record.bodyBytes() >= DiskFile.DIRECT_WRITE_BYTES
+    return record instanceof ContainerRecord.Shard
+        && record.bodyBytes() >= DiskFile.DIRECT_WRITE_BYTES
         && record.bodyBytes() % DiskFile.PAGE_BYTES == 0;
   }
 

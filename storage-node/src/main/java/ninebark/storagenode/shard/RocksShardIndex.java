@@ -5,10 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.ObjIntConsumer;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardKey;
@@ -42,10 +41,15 @@ import org.slf4j.LoggerFactory;
  *                                                           header bytes (4), shard bytes (4)
  *  0xFF 'v'                                                 version (4), 1
  *  0xFF 'p'                                                 indexed up to: container (4), offset (8)
- *  0xFF 'i'                                                 containers being compacted (4 each)
+ *  0xFF 'i'                                                 ignored; written up to release 0.3.0
  *  0xFF 'c' container (4)                                   end (8), live bytes (8),
  *                                                           then target (4), bytes (8) repeated
+ *  0xFF 'h' container (4)                                   handled, punched and refused bytes,
+ *                                                           overhead after merging (8 each)
  * </pre>
+ *
+ * <p>A container without holes has no row 'h'. Release 0.3.0 ignores these rows, and they are still
+ * right after it has used the disk, unless their container is gone.
  *
  * <p>Group numbers are not negative, so the rows of all shards sort before those that begin with
  * 0xFF. All changes of one call are one write, so after a crash the rows match the stored position.
@@ -62,7 +66,7 @@ final class RocksShardIndex implements ShardIndex {
 
   private static final byte[] VERSION_KEY = {(byte) 0xFF, 'v'};
   private static final byte[] POSITION_KEY = {(byte) 0xFF, 'p'};
-  private static final byte[] INTERRUPTED_KEY = {(byte) 0xFF, 'i'};
+  private static final byte[] HOLES_PREFIX = {(byte) 0xFF, 'h'};
   private static final byte[] CONTAINER_PREFIX = {(byte) 0xFF, 'c'};
   private static final byte[] META_START = {(byte) 0xFF};
   private static final int SHARD_KEY_BYTES = 22;
@@ -162,7 +166,7 @@ final class RocksShardIndex implements ShardIndex {
   }
 
   @Override
-  public State state() throws IOException {
+  public LogPosition indexedUpTo() throws IOException {
     try {
       var position = LogPosition.START;
       var found = database.get(POSITION_KEY);
@@ -170,14 +174,7 @@ final class RocksShardIndex implements ShardIndex {
         var in = ByteBuffer.wrap(found);
         position = new LogPosition(in.getInt(), in.getLong());
       }
-      Set<Integer> compacting = new HashSet<>();
-      found = database.get(INTERRUPTED_KEY);
-      if (found != null) {
-        for (var in = ByteBuffer.wrap(found); in.hasRemaining(); ) {
-          compacting.add(in.getInt());
-        }
-      }
-      return new State(position, compacting);
+      return position;
     } catch (RocksDBException failure) {
       throw failure(failure);
     }
@@ -186,7 +183,9 @@ final class RocksShardIndex implements ShardIndex {
   @Override
   public Optional<ContainerStats> container(int number) throws IOException {
     try {
-      return Optional.ofNullable(database.get(containerKey(number))).map(RocksShardIndex::stats);
+      var holes = Optional.ofNullable(database.get(rowKey(HOLES_PREFIX, number)));
+      return Optional.ofNullable(database.get(rowKey(CONTAINER_PREFIX, number)))
+          .map(row -> stats(row, holes));
     } catch (RocksDBException failure) {
       throw failure(failure);
     }
@@ -195,18 +194,35 @@ final class RocksShardIndex implements ShardIndex {
   @Override
   public void forEachContainer(ObjIntConsumer<ContainerStats> visitor) throws IOException {
     try (var once = new ReadOptions().setFillCache(false);
-        var iterator = database.newIterator(once)) {
+        var iterator = database.newIterator(once);
+        var holes = database.newIterator(once)) {
+      holes.seek(HOLES_PREFIX);
       for (iterator.seek(CONTAINER_PREFIX); iterator.isValid(); iterator.next()) {
         var key = ByteBuffer.wrap(iterator.key());
         if (key.get() != CONTAINER_PREFIX[0] || key.get() != CONTAINER_PREFIX[1]) {
           break;
         }
-        visitor.accept(stats(iterator.value()), key.getInt());
+        int number = key.getInt();
+        visitor.accept(
+            stats(iterator.value(), advanceTo(holes, rowKey(HOLES_PREFIX, number))), number);
       }
       iterator.status();
     } catch (RocksDBException failure) {
       throw failure(failure);
     }
+  }
+
+  /** Moves an iterator forward to a key, and returns the value if that key exists. */
+  private static Optional<byte[]> advanceTo(RocksIterator rows, byte[] key)
+      throws RocksDBException {
+    for (; rows.isValid(); rows.next()) {
+      int order = Arrays.compareUnsigned(rows.key(), key);
+      if (order >= 0) {
+        return order == 0 ? Optional.of(rows.value()) : Optional.empty();
+      }
+    }
+    rows.status();
+    return Optional.empty();
   }
 
   @Override
@@ -269,11 +285,17 @@ final class RocksShardIndex implements ShardIndex {
         }
       }
       for (var entry : change.containers().entrySet()) {
-        var key = containerKey(entry.getKey());
+        var key = rowKey(CONTAINER_PREFIX, entry.getKey());
+        var holesKey = rowKey(HOLES_PREFIX, entry.getKey());
         if (entry.getValue().isPresent()) {
-          batch.put(key, encode(entry.getValue().get()));
+          var stats = entry.getValue().get();
+          batch.put(key, encode(stats));
+          if (!stats.holes().equals(ContainerStats.Holes.NONE)) {
+            batch.put(holesKey, encode(stats.holes()));
+          }
         } else {
           batch.delete(key);
+          batch.delete(holesKey);
         }
       }
       if (change.indexedUpTo().isPresent()) {
@@ -284,11 +306,6 @@ final class RocksShardIndex implements ShardIndex {
                 .putInt(position.container())
                 .putLong(position.offset())
                 .array());
-      }
-      if (change.compacting().isPresent()) {
-        var out = ByteBuffer.allocate(4 * change.compacting().get().size());
-        change.compacting().get().forEach(out::putInt);
-        batch.put(INTERRUPTED_KEY, out.array());
       }
       database.write(withoutLog, batch);
     } catch (RocksDBException failure) {
@@ -382,8 +399,8 @@ final class RocksShardIndex implements ShardIndex {
     return new ShardLocation(new LogPosition(in.getInt(), in.getLong()), in.getInt(), in.getInt());
   }
 
-  private static byte[] containerKey(int number) {
-    return ByteBuffer.allocate(6).put(CONTAINER_PREFIX).putInt(number).array();
+  private static byte[] rowKey(byte[] prefix, int number) {
+    return ByteBuffer.allocate(6).put(prefix).putInt(number).array();
   }
 
   private static byte[] encode(ContainerStats stats) {
@@ -395,9 +412,24 @@ final class RocksShardIndex implements ShardIndex {
         .array();
   }
 
-  private static ContainerStats stats(byte[] bytes) {
-    var in = ByteBuffer.wrap(bytes);
-    return new ContainerStats(in.getLong(), in.getLong(), new TombstoneSizes(in));
+  private static byte[] encode(ContainerStats.Holes holes) {
+    return ByteBuffer.allocate(32)
+        .putLong(holes.handledBytes())
+        .putLong(holes.punchedBytes())
+        .putLong(holes.refusedBytes())
+        .putLong(holes.mergedOverheadBytes())
+        .array();
+  }
+
+  private static ContainerStats stats(byte[] row, Optional<byte[]> holesRow) {
+    var in = ByteBuffer.wrap(row);
+    var holes = holesRow.map(RocksShardIndex::holes).orElse(ContainerStats.Holes.NONE);
+    return new ContainerStats(in.getLong(), in.getLong(), new TombstoneSizes(in), holes);
+  }
+
+  private static ContainerStats.Holes holes(byte[] row) {
+    var in = ByteBuffer.wrap(row);
+    return new ContainerStats.Holes(in.getLong(), in.getLong(), in.getLong(), in.getLong());
   }
 
   private IOException failure(RocksDBException failure) {

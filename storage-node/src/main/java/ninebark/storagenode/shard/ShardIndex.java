@@ -5,14 +5,13 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.ObjIntConsumer;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.failure.Failures;
 
 /**
  * Maps shards to their records in the containers. The containers are authoritative. After a crash
- * the index has an older but consistent state, and the records since {@link State#indexedUpTo} are
+ * the index has an older but consistent state, and the records since {@link #indexedUpTo} are
  * replayed.
  *
  * <p>Threads: any may find and list; one applies changes.
@@ -24,16 +23,11 @@ interface ShardIndex extends Closeable {
    * @param shards new locations; empty for an erased shard
    * @param containers new statistics; empty for a deleted container
    * @param indexedUpTo the index contains all records before this position
-   * @param compacting the new set of containers whose compaction has begun
    */
   record Change(
       Map<ShardKey, Optional<ShardLocation>> shards,
       Map<Integer, Optional<ContainerStats>> containers,
-      Optional<LogPosition> indexedUpTo,
-      Optional<Set<Integer>> compacting) {}
-
-  /** The position up to which the index contains all records, and the unfinished compactions. */
-  record State(LogPosition indexedUpTo, Set<Integer> compacting) {}
+      Optional<LogPosition> indexedUpTo) {}
 
   /** The rows that the opening of a disk needs cannot be read; the index is marked as damaged. */
   final class DamagedException extends IOException {
@@ -44,7 +38,8 @@ interface ShardIndex extends Closeable {
     }
   }
 
-  State state() throws IOException;
+  /** Returns the position before which the index contains all records. */
+  LogPosition indexedUpTo() throws IOException;
 
   Optional<ContainerStats> container(int number) throws IOException;
 
@@ -52,6 +47,12 @@ interface ShardIndex extends Closeable {
   void forEachContainer(ObjIntConsumer<ContainerStats> visitor) throws IOException;
 
   Optional<ShardLocation> find(ShardKey key) throws IOException;
+
+  /** Returns true if a record is that of a live shard. */
+  default boolean pointsTo(RecordFormat.Header header) throws IOException {
+    return header.record() instanceof ContainerRecord.Shard shard
+        && find(shard.key()).map(ShardLocation::position).equals(Optional.of(header.position()));
+  }
 
   /** Returns the location of a shard if it is in memory, without waiting for the disk. */
   Optional<ShardLocation> findCached(ShardKey key);

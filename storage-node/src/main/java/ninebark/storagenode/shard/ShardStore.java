@@ -58,6 +58,9 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   /** Limited so that the tombstones of one request fit into one commit. */
   private static final int KEYS_PER_ERASE = 500;
 
+  /** Freeing space pauses after this time, so that clients and other maintenance have a turn. */
+  private static final Duration ROUND_TIME = Duration.ofSeconds(1);
+
   private static final Deadline NEVER = Deadline.after(Duration.ofDays(36_500));
 
   private final DiskIdentity identity;
@@ -70,6 +73,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   private final ContainerLog log;
   private final WriteQueue queue;
   private final DiskReader reader;
+  private final Reclaimer reclaimer;
   private final Compaction compaction;
   private final ContainerInspection inspection;
   private final Thread writer;
@@ -100,9 +104,11 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     log = new ContainerLog(identity, config, files, device, index, metrics);
     queue = new WriteQueue(QUEUE_BYTES);
     reader = new DiskReader(identity, config, index, log, metrics);
-    compaction = new Compaction(config, files, index, log, this::performAll, metrics);
+    reclaimer = new Reclaimer(files, index, log, this::performAll, metrics);
+    compaction = new Compaction(files.description(), index, log, this::performAll);
     inspection =
-        new ContainerInspection(files.description(), index, log, this::performAll, metrics);
+        new ContainerInspection(
+            files.description(), index, log, this::performAll, reclaimer, metrics);
     writer =
         Thread.ofPlatform()
             .name("disk-" + identity.az() + "-" + shortName() + "-writer")
@@ -349,8 +355,8 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   }
 
   /**
-   * Runs one round of maintenance: checks the free space, probes a suspect or idle disk, compacts
-   * containers. Returns true if there is more to do at once.
+   * Runs one round of maintenance: checks the free space, probes a suspect or idle disk, and frees
+   * the space of erased shards. Returns true if there is more to do at once.
    */
   @Cost.Declared(Cost.PER_CHANGE)
   public boolean maintain() throws IOException {
@@ -371,11 +377,21 @@ public final class ShardStore implements ShardDisk, DiskInspector {
       } else if (device.isProbeDue()) {
         runOnWriter(log::probeIdle);
       }
-      long reads = reader.readCount();
-      return log.state() != DiskState.SUSPECT && compaction.round(() -> reader.readCount() > reads);
+      return log.state() != DiskState.SUSPECT && freeSpace();
     } finally {
       maintenance.unlock();
     }
+  }
+
+  private boolean freeSpace() throws IOException {
+    var end = Deadline.after(ROUND_TIME);
+    do {
+      reclaimer.round(end);
+      if (!compaction.round(Deadline.after(ROUND_TIME))) {
+        return reclaimer.hasWork();
+      }
+    } while (!end.left().isZero());
+    return true;
   }
 
   private boolean isWritable() {
@@ -394,6 +410,11 @@ public final class ShardStore implements ShardDisk, DiskInspector {
       }
       return false;
     }
+  }
+
+  /** Returns true if erased shards keep their space, because the file system punches no holes. */
+  public boolean lacksHolePunching() {
+    return log.containers().totals().mostGarbagePercent() > 0;
   }
 
   public DeviceClass deviceClass() {

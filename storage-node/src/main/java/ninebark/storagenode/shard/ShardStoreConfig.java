@@ -21,16 +21,13 @@ public record ShardStoreConfig(
   /** Compaction needs free space for a copy of a container, so small disks have small ones. */
   private static final int LEAST_CONTAINERS = 8;
 
-  /** With containers of the default size, these are the 16 GiB of a large disk's low space. */
-  private static final int LOW_SPACE_CONTAINERS = 64;
-
   private static final long LEAST_CONTAINER_BYTES = 1L << 20;
 
   /**
    * Sizes that are no configuration keys.
    *
    * @param containerBytes a container is sealed when the next record would make it longer: short
-   *     ones are compacted sooner, long ones are fewer files
+   *     ones are deleted sooner, long ones are fewer files
    * @param preallocationBytes blocks are allocated in steps of this size, so that a sync changes
    *     neither the length of the file nor the allocation map each time
    * @param commitBytes the most bytes of one sync; limits how long the first of them waits
@@ -73,15 +70,9 @@ public record ShardStoreConfig(
     return Math.min(internal.containerBytes, maxBytes() / LEAST_CONTAINERS);
   }
 
-  /** Returns the step in which a container of the given length grows: small stores stay small. */
-  long preallocationBytes(long length) {
-    long step = Math.min(internal.preallocationBytes, containerBytes() / 4);
-    return length <= step ? Math.min(step, 1L << 20) : step;
-  }
-
-  /** Returns the free space below which a disk is nearly full; it scales with the containers. */
-  long lowSpaceBytes(long deviceBytes) {
-    return Math.min(DiskStatus.lowSpaceBytes(deviceBytes), LOW_SPACE_CONTAINERS * containerBytes());
+  /** Returns the largest step in which a container grows. */
+  long preallocationBytes() {
+    return Math.min(internal.preallocationBytes, containerBytes() / 4);
   }
 
   /** Returns these limits with containers that fit a device of this size. */

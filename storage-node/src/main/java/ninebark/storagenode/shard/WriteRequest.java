@@ -41,8 +41,9 @@ sealed interface WriteRequest {
     }
   }
 
-  /** Moves a record out of a container that is being compacted. */
-  record Copy(ContainerRecord record, LogPosition from, MemorySegment body, Completion completion)
+  /** Moves a shard out of a container that is being compacted. */
+  record Copy(
+      ContainerRecord.Shard record, LogPosition from, MemorySegment body, Completion completion)
       implements WriteRequest {
     @Override
     public long bytes() {

@@ -10,6 +10,7 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.FileAlreadyExistsException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,11 +23,13 @@ import ninebark.storagenode.ReadAhead;
 /**
  * A disk in memory that can lose power, fill up, fail and return damaged data.
  *
- * <p>A crash may lose any unsynced change: single sectors of 512 bytes of each write and single
- * file names, in any order. The changes of a failed sync never become durable.
+ * <p>A crash may lose any unsynced change: single sectors of 512 bytes of each write, single pages
+ * of each hole and single file names, in any order. The changes of a failed sync never become
+ * durable.
  */
 public final class SimulatedFiles implements DiskFiles {
   private static final int SECTOR_BYTES = 512;
+  private static final int PAGE_BYTES = 4096;
 
   /** A change of a file that is not synced yet. */
   private sealed interface Unsynced {
@@ -34,12 +37,28 @@ public final class SimulatedFiles implements DiskFiles {
     record Write(int offset, byte[] bytes) implements Unsynced {}
 
     record Length(int length) implements Unsynced {}
+
+    record Hole(int page) implements Unsynced {
+      byte[] punch(byte[] bytes, BitSet holes) {
+        if ((page + 1) * PAGE_BYTES <= bytes.length) {
+          Arrays.fill(bytes, page * PAGE_BYTES, (page + 1) * PAGE_BYTES, (byte) 0);
+          holes.set(page);
+        }
+        return bytes;
+      }
+    }
   }
 
   private static final class Inode {
     byte[] now = new byte[0];
     byte[] durable = new byte[0];
     final List<Unsynced> unsynced = new ArrayList<>();
+    final BitSet holes = new BitSet();
+    final BitSet durableHoles = new BitSet();
+
+    long usedBytes() {
+      return now.length - (long) PAGE_BYTES * holes.get(0, now.length / PAGE_BYTES).cardinality();
+    }
 
     void discard() {
       now = new byte[0];
@@ -60,6 +79,8 @@ public final class SimulatedFiles implements DiskFiles {
   private int crashAt = Integer.MAX_VALUE;
   private int failingSyncs;
   private int failingWrites;
+  private int failingPunches;
+  private boolean punchesHoles = true;
   private long spaceBytes = Long.MAX_VALUE / 4;
   private int syncs;
   private int openCount;
@@ -106,6 +127,19 @@ public final class SimulatedFiles implements DiskFiles {
     failingWrites = count;
   }
 
+  public synchronized void failPunches(int count) {
+    failingPunches = count;
+  }
+
+  public synchronized void setPunchesHoles(boolean punches) {
+    punchesHoles = punches;
+  }
+
+  /** Returns the length of a file without its holes. */
+  public synchronized long allocatedBytes(String name) {
+    return names.get(name).usedBytes();
+  }
+
   public synchronized void setSpace(long bytes) {
     spaceBytes = bytes;
   }
@@ -124,13 +158,16 @@ public final class SimulatedFiles implements DiskFiles {
         after.put(name, afterCrash(chosen));
       }
     }
-    return new SimulatedFiles(after, random);
+    var found = new SimulatedFiles(after, random);
+    found.punchesHoles = punchesHoles;
+    return found;
   }
 
   /** Kills the process but not the machine; returns the disk with all changes. */
   public synchronized SimulatedFiles kill() {
     dead = true;
     var after = new SimulatedFiles(new TreeMap<>(), random);
+    after.punchesHoles = punchesHoles;
     after.names.putAll(names);
     after.durableNames.putAll(durableNames);
     return after;
@@ -148,6 +185,11 @@ public final class SimulatedFiles implements DiskFiles {
     byte[] bytes = inode.durable.clone();
     for (var change : inode.unsynced) {
       switch (change) {
+        case Unsynced.Hole hole -> {
+          if (random.nextBoolean()) {
+            bytes = hole.punch(bytes, after.holes);
+          }
+        }
         case Unsynced.Length(var length) -> {
           if (random.nextBoolean()) {
             bytes = Arrays.copyOf(bytes, length);
@@ -168,6 +210,8 @@ public final class SimulatedFiles implements DiskFiles {
         }
       }
     }
+    after.holes.or(inode.durableHoles);
+    after.durableHoles.or(after.holes);
     after.now = bytes;
     after.durable = bytes.clone();
     return after;
@@ -367,7 +411,7 @@ public final class SimulatedFiles implements DiskFiles {
   }
 
   private long usedBytes() {
-    return names.values().stream().mapToLong(inode -> inode.now.length).sum();
+    return names.values().stream().mapToLong(Inode::usedBytes).sum();
   }
 
   private final class SimulatedFile implements DiskFile {
@@ -442,6 +486,27 @@ public final class SimulatedFiles implements DiskFiles {
     }
 
     @Override
+    public boolean punchHole(long from, long to) throws IOException {
+      synchronized (SimulatedFiles.this) {
+        open();
+        if (failingPunches > 0) {
+          failingPunches--;
+          throw new IOException("No space left on device");
+        }
+        if (from % PAGE_BYTES != 0 || to % PAGE_BYTES != 0) {
+          throw new AssertionError("a hole must consist of whole pages");
+        }
+        for (long at = from; punchesHoles && at < to; at += PAGE_BYTES) {
+          var hole = new Unsynced.Hole((int) (at / PAGE_BYTES));
+          inode.now = hole.punch(inode.now, inode.holes);
+          inode.unsynced.add(hole);
+        }
+        countChange();
+        return punchesHoles;
+      }
+    }
+
+    @Override
     public void force() throws IOException {
       synchronized (SimulatedFiles.this) {
         open();
@@ -455,6 +520,7 @@ public final class SimulatedFiles implements DiskFiles {
         for (var change : inode.unsynced) {
           inode.durable =
               switch (change) {
+                case Unsynced.Hole hole -> hole.punch(inode.durable, inode.durableHoles);
                 case Unsynced.Length(var length) -> Arrays.copyOf(inode.durable, length);
                 case Unsynced.Write(var offset, var bytes) -> put(inode.durable, offset, bytes);
               };

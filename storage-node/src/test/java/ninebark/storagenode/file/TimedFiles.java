@@ -141,6 +141,12 @@ public final class TimedFiles implements DiskFiles {
     }
 
     @Override
+    public boolean punchHole(long from, long to) throws IOException {
+      device.access();
+      return file.punchHole(from, to);
+    }
+
+    @Override
     public void force() throws IOException {
       device.access();
       file.force();

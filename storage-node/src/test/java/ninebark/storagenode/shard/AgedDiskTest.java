@@ -136,7 +136,7 @@ class AgedDiskTest {
       shards.put(SimulatedDisk.key(number), Optional.of(new ShardLocation(position, 128, 1024)));
     }
     try (var store = disk.store) {
-      disk.index.apply(new ShardIndex.Change(shards, Map.of(), Optional.empty(), Optional.empty()));
+      disk.index.apply(new ShardIndex.Change(shards, Map.of(), Optional.empty()));
       store.erase(shards.keySet());
       assertThat(store.list(Optional.empty(), 1)).isEmpty();
       // The request that reaches the limit may exceed it.

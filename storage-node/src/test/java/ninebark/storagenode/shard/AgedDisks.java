@@ -16,14 +16,14 @@ import org.rocksdb.WriteOptions;
  * shard index. A terabyte takes less than two megabytes and a fraction of a second.
  *
  * <p>Only the bookkeeping is real. The containers are empty files and no shard points into them, so
- * scrubbing finds them damaged. The rows are encoded here, in the format of release 0.1.0, so that
- * they do not follow a change of the code under test.
+ * scrubbing finds them damaged. The rows are encoded here, in their released format, so that they
+ * do not follow a change of the code under test.
  */
 public final class AgedDisks {
   public static final int CONTAINERS_PER_TERABYTE = 3750;
   public static final long CONTAINER_BYTES = 256L << 20;
 
-  /** The live bytes of each container: so many that compaction leaves it alone. */
+  /** The live bytes of each container. The rest is a hole, apart from the tombstones. */
   public static final long LIVE_BYTES = 245L << 20;
 
   /** A real disk had so many in each container after one turnover of random deletions. */
@@ -54,6 +54,7 @@ public final class AgedDisks {
       for (int number = FIRST_CONTAINER; number < end; number++) {
         var key = ByteBuffer.allocate(6).put((byte) 0xFF).put((byte) 'c').putInt(number);
         index.put(withoutLog, key.array(), row(number, random));
+        index.put(withoutLog, key.put(1, (byte) 'h').array(), holesRow());
         createFile(disk, number);
       }
       var indexedUpTo = ByteBuffer.allocate(12).putInt(end).putLong(64);
@@ -73,6 +74,11 @@ public final class AgedDisks {
       row.putInt(target * range + random.nextInt(range)).putLong(80);
     }
     return row.array();
+  }
+
+  private static byte[] holesRow() {
+    long deadBytes = CONTAINER_BYTES - 64 - LIVE_BYTES - 80 * TOMBSTONE_TARGETS;
+    return ByteBuffer.allocate(32).putLong(deadBytes).putLong(deadBytes).array();
   }
 
   private static void createFile(Path disk, int number) throws IOException {

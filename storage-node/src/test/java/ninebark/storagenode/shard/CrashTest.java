@@ -39,6 +39,7 @@ class CrashTest {
 
     History(long seed, int crashAt) throws IOException {
       disk = new SimulatedDisk(seed);
+      disk.files.setPunchesHoles(seed % 4 != 0);
       replayHint = " -- replay: -Dninebark.seed=" + seed + ", crash at operation " + crashAt;
     }
 
@@ -102,11 +103,11 @@ class CrashTest {
     }
 
     void step() throws IOException {
-      switch (disk.random.nextInt(10)) {
+      switch (disk.random.nextInt(12)) {
         case 0, 1, 2, 3, 4 -> putSome();
         case 5, 6 -> eraseSome();
         case 7 -> rewriteOne();
-        case 8 -> disk.store.maintain();
+        case 8, 9, 10 -> disk.store.maintain();
         default -> disk.store.flushIndex();
       }
     }
@@ -165,9 +166,7 @@ class CrashTest {
       history.check();
     }
     int operations = history.disk.files.operations();
-    while (history.disk.store.maintain()) {
-      Thread.onSpinWait();
-    }
+    history.disk.reclaim();
     history.check();
     history.disk.loseIndexAndOpen();
     history.check();

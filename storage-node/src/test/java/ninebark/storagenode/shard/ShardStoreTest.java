@@ -1,17 +1,14 @@
 package ninebark.storagenode.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import ninebark.storagenode.BlockChecksums;
 import ninebark.storagenode.Deadline;
@@ -23,7 +20,6 @@ import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
-import ninebark.storagenode.file.TimedFiles;
 import ninebark.storagenode.fixture.Seeds;
 import org.junit.jupiter.api.Test;
 
@@ -257,9 +253,7 @@ class ShardStoreTest {
     for (int number = 1; number <= stored; number++) {
       disk.store.erase(List.of(SimulatedDisk.key(number)));
     }
-    while (disk.store.maintain()) {
-      Thread.onSpinWait();
-    }
+    disk.reclaim();
     assertThat(disk.store.state())
         .describedAs("the state after the round that freed the space")
         .isEqualTo(DiskState.UP);
@@ -292,9 +286,7 @@ class ShardStoreTest {
     for (int number = 1; number <= 200; number++) {
       disk.store.erase(List.of(SimulatedDisk.key(number)));
     }
-    while (disk.store.maintain()) {
-      Thread.onSpinWait();
-    }
+    disk.reclaim();
     assertThat(disk.store.status().containerCount()).isLessThanOrEqualTo(1);
     assertThat(disk.store.status().usedBytes()).isLessThan(1000);
     assertThat(disk.store.status().reclaimableBytes()).isZero();
@@ -307,6 +299,7 @@ class ShardStoreTest {
   @Test
   void compaction_frees_garbage_and_keeps_live_shards_readable() throws IOException {
     var disk = new SimulatedDisk(10);
+    disk.files.setPunchesHoles(false);
     for (int number = 1; number <= 200; number++) {
       disk.put(number, 3000);
     }
@@ -315,9 +308,7 @@ class ShardStoreTest {
         disk.store.erase(List.of(SimulatedDisk.key(number)));
       }
     }
-    while (disk.store.maintain()) {
-      Thread.onSpinWait();
-    }
+    disk.reclaim();
     assertThat(disk.store.status().usedBytes()).isLessThan(2 * 40 * 3100 + (64 << 10));
     for (int number = 5; number <= 200; number += 5) {
       assertThat(disk.get(number, 0, 3000)).isEqualTo(SimulatedDisk.content(number, 3000));
@@ -330,6 +321,7 @@ class ShardStoreTest {
   @Test
   void the_open_container_is_compacted_although_it_holds_a_live_shard() throws IOException {
     var disk = new SimulatedDisk(12, SimulatedDisk.CONFIG.withContainerBytes(1 << 20));
+    disk.files.setPunchesHoles(false);
     for (int number = 1; number <= 200; number++) {
       disk.put(number, 3000);
     }
@@ -337,9 +329,7 @@ class ShardStoreTest {
     for (int number = 2; number <= 200; number++) {
       disk.store.erase(List.of(SimulatedDisk.key(number)));
     }
-    while (disk.store.maintain()) {
-      Thread.onSpinWait();
-    }
+    disk.reclaim();
     assertThat(disk.store.status().usedBytes()).isLessThanOrEqualTo(16 << 10);
     disk.loseIndexAndOpen();
     assertThat(disk.store.list(Optional.empty(), 1000)).hasSize(1);
@@ -435,61 +425,17 @@ class ShardStoreTest {
   @Test
   void compaction_syncs_many_copies_together() throws IOException {
     var disk = new SimulatedDisk(30);
+    disk.files.setPunchesHoles(false);
     for (int number = 0; number < 200; number++) {
       disk.put(number, 100);
     }
     disk.store.erase(IntStream.range(60, 200).mapToObj(SimulatedDisk::key).toList());
     long before = disk.files.syncs();
-    disk.store.maintain();
+    disk.reclaim();
     assertThat(disk.store.containers()).doesNotContain(1);
     assertThat(disk.files.syncs() - before).isLessThan(10);
     disk.crashAndOpen(true);
     assertThat(disk.store.list(Optional.empty(), 200)).hasSize(60);
-    disk.store.close();
-  }
-
-  @Test
-  void compaction_yields_to_reads_and_continues_in_the_next_round() throws IOException {
-    var disk =
-        new SimulatedDisk(
-            31,
-            new ShardStoreConfig(
-                0,
-                Optional.empty(),
-                false,
-                new ShardStoreConfig.Internal(8 << 20, 2 << 20, 8 << 20, 8 << 20, 1)));
-    int bytes = 1 << 20;
-    for (int number = 0; number < 6; number++) {
-      disk.put(number, bytes);
-    }
-    disk.store.erase(IntStream.range(1, 5).mapToObj(SimulatedDisk::key).toList());
-    disk.store.close();
-    var isSlow = new AtomicBoolean();
-    var caller = Thread.currentThread();
-    TimedFiles.Device device =
-        () -> {
-          if (Thread.currentThread().equals(caller) && isSlow.getAndSet(false)) {
-            var roundEnd = Deadline.after(Duration.ofMillis(200));
-            do {
-              assertThatCode(() -> disk.get(0, 0, 1)).doesNotThrowAnyException();
-            } while (!roundEnd.left().isZero());
-          }
-        };
-    disk.store =
-        ShardStore.open(
-            new TimedFiles(disk.files, device),
-            SimulatedDisk.IDENTITY,
-            disk.config,
-            () -> disk.index,
-            disk.registry);
-    isSlow.set(true);
-    assertThat(disk.store.maintain()).isTrue();
-    assertThat(disk.count("ninebark.disk.compacted.bytes")).isEqualTo(bytes);
-    assertThat(disk.store.maintain()).isFalse();
-    assertThat(disk.store.containers()).doesNotContain(1);
-    disk.crashAndOpen(true);
-    assertThat(disk.store.list(Optional.empty(), 10)).hasSize(2);
-    assertThat(disk.get(5, 0, bytes)).isEqualTo(SimulatedDisk.content(5, bytes));
     disk.store.close();
   }
 }

@@ -78,6 +78,21 @@ final class SimulatedDisk {
     open();
   }
 
+  /** Runs the maintenance until it has nothing left to do at once. */
+  void reclaim() throws IOException {
+    while (store.maintain()) {
+      Thread.onSpinWait();
+    }
+  }
+
+  /** Returns the space that the containers take in the file system. */
+  long allocatedBytes() {
+    return store.containers().stream()
+        .map(ContainerFormat::fileName)
+        .mapToLong(files::allocatedBytes)
+        .sum();
+  }
+
   void loseIndexAndOpen() throws IOException {
     store.close();
     index = new SimulatedIndex();

@@ -3,12 +3,10 @@ package ninebark.storagenode.shard;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ObjIntConsumer;
 import ninebark.storagenode.ShardKey;
@@ -17,7 +15,7 @@ import ninebark.storagenode.ShardKey;
 final class SimulatedIndex implements ShardIndex {
   private final TreeMap<ShardKey, ShardLocation> shards = new TreeMap<>();
   private final Map<Integer, ContainerStats> containers = new TreeMap<>();
-  private Set<Integer> compacting = new HashSet<>();
+  volatile boolean isMarkedDamaged;
   private LogPosition indexedUpTo = LogPosition.START;
   private final List<Change> sinceFlush = new ArrayList<>();
   private Optional<SimulatedIndex> flushed = Optional.empty();
@@ -35,14 +33,13 @@ final class SimulatedIndex implements ShardIndex {
     var copy = new SimulatedIndex();
     copy.shards.putAll(shards);
     copy.containers.putAll(containers);
-    copy.compacting = new HashSet<>(compacting);
     copy.indexedUpTo = indexedUpTo;
     return copy;
   }
 
   @Override
-  public synchronized State state() {
-    return new State(indexedUpTo, Set.copyOf(compacting));
+  public synchronized LogPosition indexedUpTo() {
+    return indexedUpTo;
   }
 
   @Override
@@ -80,8 +77,7 @@ final class SimulatedIndex implements ShardIndex {
         new Change(
             new HashMap<>(change.shards()),
             new HashMap<>(change.containers()),
-            change.indexedUpTo(),
-            change.compacting().map(HashSet::new));
+            change.indexedUpTo());
     applyNow(kept);
     sinceFlush.add(kept);
   }
@@ -100,7 +96,6 @@ final class SimulatedIndex implements ShardIndex {
                 stats.ifPresentOrElse(
                     figures -> containers.put(number, figures), () -> containers.remove(number)));
     change.indexedUpTo().ifPresent(position -> indexedUpTo = position);
-    change.compacting().ifPresent(numbers -> compacting = new HashSet<>(numbers));
   }
 
   @Override
@@ -120,7 +115,7 @@ final class SimulatedIndex implements ShardIndex {
 
   @Override
   public void markDamaged() {
-    throw new IllegalStateException("the simulated index cannot be damaged");
+    isMarkedDamaged = true;
   }
 
   @Override

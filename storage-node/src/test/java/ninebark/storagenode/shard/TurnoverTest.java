@@ -1,143 +1,158 @@
 package ninebark.storagenode.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
+import java.util.Random;
 import ninebark.storagenode.Deadline;
-import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.StoredShard;
+import ninebark.storagenode.file.CountedFiles;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.fixture.Soak;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Replaces the shards of a scaled-down disk in random order, which leaves garbage in all
- * containers, and measures the garbage and the bytes that compaction copies.
+ * Replaces the shards of a disk in random order, which leaves garbage in all containers, and counts
+ * the pages that the file system holds and writes.
  */
 @Tag("gate")
 class TurnoverTest {
-  private static final int CONTAINER_BYTES = 64 << 10;
-  private static final long CAPACITY_BYTES = 400L * CONTAINER_BYTES;
-  private static final int SHARD_BYTES = 3000;
-  private static final int SHARDS_PER_STEP = 40;
+  /** The smallest disk whose containers have the full 256 MiB. */
+  private static final long CAPACITY_BYTES = 32L << 30;
+
+  private static final int STEPS_PER_TURNOVER = 100;
+
+  private final Random random = new Random(Seeds.choose());
+  private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+  private final List<ShardKey> live = new ArrayList<>();
+  private CountedFiles files;
+  private ShardStore store;
+  private MemorySegment body;
+  private int nextNumber;
 
   /**
-   * @param garbageShare the largest share of garbage in the used bytes
-   * @param copiedPerWritten the bytes that compaction copied for each new byte
+   * @param held the most allocated bytes for each live byte
+   * @param written the written bytes for each new byte
+   * @param reads the reads for each erased shard
    */
-  private record Result(double fullShare, double garbageShare, double copiedPerWritten) {}
+  private record Result(double held, double written, double reads, int containerCount) {}
 
-  @Test
-  void garbage_takes_a_tenth_of_a_disk_that_is_four_fifths_full() throws Exception {
-    var result = turnOver(0.72);
-    assertThat(result.fullShare).isBetween(0.78, 0.83);
-    assertThat(result.garbageShare).isLessThanOrEqualTo(0.101);
-    assertThat(result.copiedPerWritten).isLessThan(5);
+  @AfterEach
+  void closeStore() {
+    store.close();
+  }
+
+  /** The first case fills 90 % of the disk. Preallocation adds up to 8 MiB to what is held. */
+  @ParameterizedTest
+  @CsvSource({
+    "4194304, 7373, 1, 1.005, 1.005",
+    "174800, 6000, 4, 1.04, 1.08",
+    "32000, 10000, 2, 1.15, 1.4"
+  })
+  void a_turnover_copies_nothing_and_leaves_little_garbage(
+      int shardBytes, int shardCount, int turnovers, double held, double written) throws Exception {
+    files = new CountedFiles(CAPACITY_BYTES, true);
+    open(ShardStoreConfig.DEFAULT);
+    var result = turnOver(shardBytes, shardCount, Soak.choose(turnovers, 12));
+    assertThat(registry.get("ninebark.disk.compacted.bytes").counter().count()).isZero();
+    assertThat(result.held).isLessThan(held);
+    assertThat(result.written).isLessThan(written);
+    assertThat(result.reads).isLessThan(20);
+    assertThat(store.status().reclaimableBytes()).isZero();
+
+    store.close();
+    open(ShardStoreConfig.DEFAULT);
+    assertThat(store.list(Optional.empty(), nextNumber).stream().map(StoredShard::key).toList())
+        .as("the shards of a rebuilt index")
+        .isEqualTo(live.stream().sorted().toList());
+    assertThat(store.status().damageCount()).isZero();
+    assertThat(store.status().usedBytes()).isCloseTo(files.allocatedBytes(), withinPercentage(0.1));
+
+    append(1);
+    store.erase(live.subList(0, shardCount));
+    reclaim();
+    assertThat(files.allocatedBytes())
+        .as("with one shard left")
+        .isLessThan(shardBytes * 9L / 8 + (100 << 10));
   }
 
   @Test
-  void a_disk_with_much_free_space_copies_less_than_it_is_sent() throws Exception {
-    assertThat(turnOver(0.25).copiedPerWritten).isLessThan(1);
+  void a_disk_that_cannot_punch_holes_takes_a_turnover_when_it_is_nine_tenths_full()
+      throws Exception {
+    files = new CountedFiles(128 << 20, false);
+    open(ShardStoreConfig.DEFAULT.withSpace(1 << 20, 128 << 20));
+    assertThat(turnOver(100_000, 1208, 1).written).isBetween(2.0, 10.0);
   }
 
   @Test
-  void a_disk_whose_containers_are_unreadable_stops_trying_to_limit_its_garbage() throws Exception {
-    var disk = emptyDisk();
-    int count = 0;
-    while (disk.store.status().usedBytes() < 0.78 * CAPACITY_BYTES) {
-      count += appendStep(disk, count).size();
-    }
-    disk.store.erase(
-        IntStream.range(0, count / 4).mapToObj(at -> SimulatedDisk.key(4 * at)).toList());
-    for (int container : disk.store.containers().subList(0, 250)) {
-      disk.files.truncate(ContainerFormat.fileName(container), ContainerFormat.HEADER_BYTES);
-    }
-    compact(disk);
-    assertThat(disk.index.state().compacting()).hasSize(Compaction.MAX_UNREADABLE_CONTAINERS);
-    disk.store.close();
+  void with_much_free_space_such_a_disk_copies_less_than_it_is_sent() throws Exception {
+    files = new CountedFiles(128 << 20, false);
+    open(ShardStoreConfig.DEFAULT.withSpace(1 << 20, 128 << 20));
+    assertThat(turnOver(100_000, 300, 3).written).isLessThan(2);
   }
 
-  private static SimulatedDisk emptyDisk() throws IOException {
-    return new SimulatedDisk(
-        1,
-        new ShardStoreConfig(
-            0,
-            Optional.of(CAPACITY_BYTES),
-            false,
-            new ShardStoreConfig.Internal(CONTAINER_BYTES, 16 << 10, 256 << 10, 2 << 20, 1)));
+  /** Opens the disk with an empty shard index. */
+  private void open(ShardStoreConfig config) throws IOException {
+    ShardStore.initialize(files, SimulatedDisk.IDENTITY);
+    store = ShardStore.open(files, SimulatedDisk.IDENTITY, config, SimulatedIndex::new, registry);
   }
 
-  private static Result turnOver(double liveShare) throws Exception {
-    var disk = emptyDisk();
-    List<Integer> live = new ArrayList<>();
-    int next = 0;
-    while (disk.store.status().liveBytes() < liveShare * CAPACITY_BYTES) {
-      live.addAll(appendStep(disk, next));
-      next += SHARDS_PER_STEP;
-    }
-    int stepsPerTurnover = live.size() / SHARDS_PER_STEP;
-    int measuredSteps = Soak.choose(1, 10) * stepsPerTurnover;
-    double copiedBefore = 0;
-    double garbageShare = 0;
-    // The first turnover brings the disk into its steady state.
-    for (int step = -stepsPerTurnover; step < measuredSteps; step++) {
-      if (step == 0) {
-        copiedBefore = disk.count("ninebark.disk.compacted.bytes");
-      }
+  private Result turnOver(int shardBytes, int shardCount, int turnovers) throws Exception {
+    body = Arena.ofAuto().allocate(shardBytes);
+    append(shardCount);
+    files.writtenBytes.set(0);
+    long mostBytes = 0;
+    for (int step = 0; step < turnovers * STEPS_PER_TURNOVER; step++) {
       List<ShardKey> erased = new ArrayList<>();
-      while (erased.size() < SHARDS_PER_STEP) {
-        erased.add(SimulatedDisk.key(live.remove(disk.random.nextInt(live.size()))));
+      while (erased.size() < shardCount / STEPS_PER_TURNOVER) {
+        erased.add(live.remove(random.nextInt(live.size())));
       }
-      disk.store.erase(erased);
-      live.addAll(appendStep(disk, next));
-      next += SHARDS_PER_STEP;
-      var status = compact(disk);
-      garbageShare =
-          Math.max(garbageShare, (double) status.reclaimableBytes() / status.usedBytes());
+      store.erase(erased);
+      append(erased.size());
+      reclaim();
+      mostBytes = Math.max(mostBytes, files.allocatedBytes());
+      assertThat(store.status().needsSpace()).isFalse();
     }
+    assertThat(store.status().usedBytes()).isCloseTo(files.allocatedBytes(), withinPercentage(1));
+    double replacedCount = nextNumber - shardCount;
     var result =
         new Result(
-            (double) disk.store.status().usedBytes() / CAPACITY_BYTES,
-            garbageShare,
-            (disk.count("ninebark.disk.compacted.bytes") - copiedBefore)
-                / ((double) measuredSteps * SHARDS_PER_STEP * SHARD_BYTES));
-    System.out.println("turnover with " + liveShare + " of the disk live: " + result);
-    assertTotalsEqualThoseOfARebuiltIndex(disk);
-    assertThat(disk.store.list(Optional.empty(), next)).hasSameSizeAs(live);
-    disk.store.close();
+            (double) mostBytes / shardCount / shardBytes,
+            files.writtenBytes.doubleValue() / replacedCount / shardBytes,
+            files.readCount.doubleValue() / replacedCount,
+            store.status().containerCount());
+    System.out.println(shardCount + " shards of " + shardBytes + " bytes: " + result);
     return result;
   }
 
-  private static void assertTotalsEqualThoseOfARebuiltIndex(SimulatedDisk disk) throws IOException {
-    var running = disk.store.status();
-    disk.loseIndexAndOpen();
-    var counted = disk.store.status();
-    assertThat(running.liveBytes()).isEqualTo(counted.liveBytes());
-    assertThat(running.reclaimableBytes()).isEqualTo(counted.reclaimableBytes());
-    assertThat(running.containerCount()).isEqualTo(counted.containerCount());
-  }
-
-  private static DiskStatus compact(SimulatedDisk disk) throws IOException {
-    while (disk.store.maintain()) {
+  private void reclaim() throws IOException {
+    while (store.maintain()) {
       Thread.onSpinWait();
     }
-    return disk.store.status();
   }
 
-  private static List<Integer> appendStep(SimulatedDisk disk, int first) throws Exception {
-    var numbers = IntStream.range(first, first + SHARDS_PER_STEP).boxed().toList();
+  private void append(int count) throws Exception {
     List<ShardAppend> appends = new ArrayList<>();
-    for (int number : numbers) {
-      appends.add(disk.append(number, SHARD_BYTES));
+    while (appends.size() < count) {
+      var label = SimulatedDisk.label(nextNumber++, (int) body.byteSize());
+      appends.add(store.append(label, body, Deadline.after(SimulatedDisk.minute())));
+      live.add(label.key());
     }
     for (var append : appends) {
       append.awaitDurable(Deadline.after(SimulatedDisk.minute()));
     }
-    return numbers;
   }
 }

@@ -9,6 +9,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
 import ninebark.storagenode.file.DiskFile;
+import ninebark.storagenode.file.FileBlocks;
 import ninebark.storagenode.file.PageCache;
 import ninebark.storagenode.file.StalledDevices;
 import org.slf4j.Logger;
@@ -55,6 +56,11 @@ final class FileSystemProbe {
       if (!takesHardLink(link, file)) {
         LOG.warn(
             "{}: the file system has no hard links, so each snapshot or mirror there copies the whole index; keep a large store on ext4 or XFS",
+            folder);
+      }
+      if (!FileBlocks.punchHole(file, 0, DiskFile.PAGE_BYTES)) {
+        LOG.warn(
+            "{}: the file system cannot punch holes, so deleted data returns its space later, and only by copying other data; keep a large store on ext4 or XFS",
             folder);
       }
       return folder;

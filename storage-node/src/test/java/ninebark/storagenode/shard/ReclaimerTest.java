@@ -1,0 +1,254 @@
+package ninebark.storagenode.shard;
+
+import static ninebark.storagenode.shard.SimulatedDisk.content;
+import static ninebark.storagenode.shard.SimulatedDisk.key;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import ninebark.storagenode.ReadAhead;
+import ninebark.storagenode.ShardDamagedException;
+import ninebark.storagenode.ShardMissingException;
+import ninebark.storagenode.StoredShard;
+import ninebark.storagenode.file.DiskFile;
+import ninebark.storagenode.file.TimedFiles;
+import ninebark.storagenode.fixture.Soak;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Punches holes beside power cuts, failing calls, readers, damage and a wrong shard index. */
+class ReclaimerTest {
+  private static final int BYTES = 12_000;
+  private static final String FIRST = ContainerFormat.fileName(1);
+
+  private SimulatedDisk disk;
+
+  @AfterEach
+  void closeDisk() {
+    disk.store.close();
+  }
+
+  /** Stores the shards from 0 on. Five of them fill a container. */
+  private void store(long seed, int count, int bytes) throws IOException {
+    disk = new SimulatedDisk(seed);
+    for (int number = 0; number < count; number++) {
+      disk.put(number, bytes);
+    }
+  }
+
+  private void erase(int... numbers) throws IOException {
+    disk.store.erase(IntStream.of(numbers).mapToObj(SimulatedDisk::key).toList());
+  }
+
+  private void assertHoldsOnly(int bytes, int... numbers) throws IOException {
+    assertThat(disk.store.list(Optional.empty(), 100))
+        .map(StoredShard::key)
+        .hasSameElementsAs(IntStream.of(numbers).mapToObj(SimulatedDisk::key).toList());
+    for (int number : numbers) {
+      assertThat(disk.get(number, 0, bytes)).isEqualTo(content(number, bytes));
+    }
+    for (int container : disk.store.containers()) {
+      assertThat(disk.store.inspectContainer(container).damageCount()).isZero();
+    }
+    assertThat(disk.count("ninebark.disk.damaged")).isZero();
+  }
+
+  /** The lengths of the shards move the fillers over all places in a sector. */
+  @Test
+  @Tag("gate")
+  void a_power_cut_at_any_step_loses_no_shard_and_no_space_and_revives_nothing()
+      throws IOException {
+    for (int bytes = BYTES; bytes < BYTES + DiskFile.SECTOR_BYTES; bytes += Soak.choose(40, 8)) {
+      boolean wasCut = true;
+      for (int step = 1; wasCut; step++) {
+        store(100L * bytes + step, 13, bytes);
+        erase(1);
+        disk.reclaim();
+        erase(2, 3, 5, 6, 7, 8, 9, 11);
+        disk.put(13, bytes);
+        erase(13);
+        if (bytes % 3 == 0) {
+          // A start forgets where the erased shards are, so all headers are read.
+          disk.store.close();
+          disk.open();
+        }
+        disk.files.crashAfter(step);
+        try {
+          disk.reclaim();
+        } catch (IOException _) {
+          assertThat(disk.files.isDead()).isTrue();
+        }
+        wasCut = disk.files.isDead();
+        disk.crashAndOpen(disk.random.nextBoolean());
+        assertHoldsOnly(bytes, 0, 4, 10, 12);
+        disk.reclaim();
+        assertThat(disk.store.status().reclaimableBytes()).isZero();
+        assertThat(disk.store.containers()).containsExactly(1, 3);
+        assertThat(disk.files.allocatedBytes(FIRST)).isLessThan(3L * bytes + 2000);
+        disk.loseIndexAndOpen();
+        assertHoldsOnly(bytes, 0, 4, 10, 12);
+        assertThat(disk.allocatedBytes()).isEqualTo(disk.store.status().usedBytes());
+        disk.store.close();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"write", "sync", "punch"})
+  void a_failed_step_keeps_the_tombstone_and_is_repeated(String step) throws IOException {
+    for (boolean isCut : List.of(true, false)) {
+      store(1, 6, BYTES);
+      erase(1, 5);
+      long before = disk.files.allocatedBytes(FIRST);
+      switch (step) {
+        case "write" -> disk.files.failWrites(1);
+        case "sync" -> disk.files.failSyncs(1);
+        default -> disk.files.failPunches(1);
+      }
+      disk.store.maintain();
+      assertThat(disk.files.allocatedBytes(FIRST)).isEqualTo(before);
+      if (isCut) {
+        disk.crashAndOpen(true);
+      }
+      disk.reclaim();
+      disk.reclaim();
+      assertThat(disk.store.containers()).containsExactly(1);
+      disk.crashAndOpen(true);
+      assertThat(disk.files.allocatedBytes(FIRST)).isLessThan(before);
+      assertHoldsOnly(BYTES, 0, 2, 3, 4);
+      disk.store.close();
+    }
+  }
+
+  @Test
+  void the_tombstone_of_a_replacement_stays_valid_when_the_new_record_is_in_a_hole()
+      throws IOException {
+    store(1, 9, BYTES);
+    disk.put(0, BYTES);
+    disk.put(9, BYTES);
+    erase(8, 0);
+    disk.store.maintain();
+    disk.loseIndexAndOpen();
+    assertHoldsOnly(BYTES, 1, 2, 3, 4, 5, 6, 7, 9);
+  }
+
+  @Test
+  void a_disk_at_rest_changes_no_file_even_after_a_start() throws IOException {
+    store(1, 8, BYTES);
+    erase(1, 6);
+    disk.reclaim();
+    disk.store.close();
+    disk.open();
+    int before = disk.files.operations();
+    assertThat(disk.store.maintain()).isFalse();
+    assertThat(disk.files.operations()).isEqualTo(before);
+  }
+
+  @Test
+  void a_zeroed_shard_beside_a_hole_is_damage_also_for_a_rebuilt_index() throws IOException {
+    store(1, 6, BYTES);
+    erase(1);
+    disk.reclaim();
+    var lost = disk.index.find(key(2)).orElseThrow();
+    var bytes = disk.files.content(FIRST);
+    for (int at = (int) lost.position().offset(); at < lost.bodyOffset() + BYTES; at++) {
+      disk.files.flip(FIRST, at, bytes[at]);
+    }
+    assertThatThrownBy(() -> disk.get(2, 0, BYTES)).isInstanceOf(ShardDamagedException.class);
+    disk.loseIndexAndOpen();
+    assertThat(disk.count("ninebark.disk.damaged")).isEqualTo(2);
+    disk.reclaim();
+    assertThat(disk.store.inspectContainer(1).damageCount()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_wrong_row_of_the_index_destroys_no_live_shard(boolean isMissing) throws IOException {
+    store(1, 7, BYTES);
+    var wrong =
+        isMissing
+            ? Map.of(key(2), Optional.<ShardLocation>empty())
+            : Map.of(key(5), disk.index.find(key(2)));
+    disk.index.apply(new ShardIndex.Change(wrong, Map.of(), Optional.empty()));
+    erase(1, 5);
+    if (isMissing) {
+      disk.store.close();
+      disk.open();
+    }
+    disk.reclaim();
+    assertThat(disk.index.isMarkedDamaged).isTrue();
+    disk.loseIndexAndOpen();
+    assertThat(disk.get(2, 0, BYTES)).isEqualTo(content(2, BYTES));
+  }
+
+  /** Erases three shards and punches their hole just before a reader's access to the drive. */
+  private void punchBeforeAccess(int access) throws IOException {
+    store(1, 6, BYTES);
+    disk.store.close();
+    var left = new AtomicInteger(access);
+    TimedFiles.Device device =
+        () -> {
+          if (Thread.currentThread().getName().contains("-reader-")
+              && left.decrementAndGet() == 0) {
+            assertThatCode(() -> erase(1, 2, 3)).doesNotThrowAnyException();
+            assertThatCode(disk::reclaim).doesNotThrowAnyException();
+          }
+        };
+    var files = new TimedFiles(disk.files, device);
+    disk.store =
+        ShardStore.open(
+            files, SimulatedDisk.IDENTITY, disk.config, () -> disk.index, disk.registry);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void a_read_that_meets_a_new_hole_finds_the_shard_erased(int access) throws IOException {
+    punchBeforeAccess(access);
+    assertThatThrownBy(() -> disk.get(2, 0, BYTES)).isInstanceOf(ShardMissingException.class);
+    assertHoldsOnly(BYTES, 0, 4, 5);
+  }
+
+  @Test
+  void reads_without_checksums_return_no_zeros_of_a_new_hole() throws Exception {
+    punchBeforeAccess(1);
+    var cached = disk.store.cached(key(2)).orElseThrow();
+    var into = Arena.ofAuto().allocate(BYTES);
+    var failure = new CompletableFuture<Optional<IOException>>();
+    disk.store.startUncheckedRead(key(2), 0, into, new ReadAhead(0, BYTES), failure::complete);
+    assertThat(failure.get()).containsInstanceOf(ShardMissingException.class);
+    assertThat(cached.read(0, into)).isFalse();
+  }
+
+  @Test
+  void an_inspection_that_runs_into_a_new_hole_reports_no_damage() throws IOException {
+    punchBeforeAccess(4);
+    assertThat(disk.store.inspectContainer(1).damageCount()).isZero();
+    assertHoldsOnly(BYTES, 0, 4, 5);
+  }
+
+  @Test
+  void without_holes_a_damaged_shard_keeps_its_container_only_until_it_is_repaired()
+      throws IOException {
+    store(1, 6, BYTES);
+    disk.files.setPunchesHoles(false);
+    disk.files.flip(FIRST, 1000, 1);
+    erase(1, 2, 3, 4);
+    disk.reclaim();
+    assertThat(disk.store.containers()).contains(1);
+    assertThat(disk.store.status().reclaimableBytes()).isZero();
+    disk.put(0, BYTES);
+    disk.reclaim();
+    assertThat(disk.store.containers()).doesNotContain(1);
+  }
+}
