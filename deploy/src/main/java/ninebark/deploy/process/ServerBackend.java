@@ -26,6 +26,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
@@ -114,6 +115,8 @@ final class ServerBackend implements StoreBackend {
                     config.disk(),
                     memory,
                     inputs.meters()));
+    var home = Drives.of(folder.root());
+    mirrors.survive(() -> promisedDrives(map.get(), classes, home));
     inputs
         .resources()
         .add(mirrors)
@@ -128,6 +131,24 @@ final class ServerBackend implements StoreBackend {
         Optional.of(local),
         here -> here,
         NewDisks.ofServer(local, folder, config));
+  }
+
+  /**
+   * Returns the most drives that may fail by the codes of any storage class. That promise is about
+   * the drives with disks, so it demands nothing of an index that lies elsewhere.
+   */
+  private static int promisedDrives(ClusterMap map, StorageClasses classes, Drive home) {
+    if (map.activeDomains().driveBelow(home).isEmpty()) {
+      return 0;
+    }
+    return classes.configured().values().stream()
+        .mapToInt(
+            one ->
+                one instanceof StorageClasses.StorageClass.Available(var upload, _, _)
+                    ? upload.scheme().m()
+                    : 0)
+        .max()
+        .orElse(0);
   }
 
   /** Any other drive is better than a draining drive, so a drain moves the mirror too. */

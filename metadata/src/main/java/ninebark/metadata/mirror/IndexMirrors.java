@@ -24,6 +24,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -56,9 +57,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Mirrors of a standalone replica on two disks with other devices. An entry is applied, and so
- * becomes visible and acknowledged, only after the replica's log and every mirror have synced it.
- * If the replica's folder is lost, damaged or outdated, the next start restores it from a mirror.
+ * Mirrors of a standalone replica on two or more disks with other devices. An entry is applied, and
+ * so becomes visible and acknowledged, only after the replica's log and every mirror have synced
+ * it. If the replica's folder is lost, damaged or outdated, the next start restores it from a
+ * mirror.
  *
  * <p>A mirror that cannot be written leaves the {@link MirrorSet} before the next entry is applied,
  * and another disk takes its place.
@@ -83,7 +85,7 @@ import org.slf4j.event.Level;
  */
 public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IndexMirrors.class);
-  private static final int MIRROR_COUNT = 2;
+  private static final int MIN_MIRROR_COUNT = 2;
   private static final String OWN_DEVICE = "";
   private static final String FOLDER = "index-mirror";
   private static final String SET_FILE = "set";
@@ -105,6 +107,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private final RocksMemory memory;
   private volatile Supplier<List<DiskLocation>> disks;
   private volatile Predicate<Drive> isFast = _ -> false;
+  private volatile IntSupplier survivedDrives = () -> 0;
 
   /** Disks that have passed their mirrors to faster ones, and still have the files. */
   private final Set<DiskId> relieved = ConcurrentHashMap.newKeySet();
@@ -156,6 +159,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   /** The devices beside that of the replica, as they were a second ago. */
   private volatile int otherDeviceCount;
+
+  /** True while {@link #start} waits for the first mirrors. */
+  private volatile boolean isStarting;
 
   private volatile boolean isMirrored = true;
 
@@ -733,19 +739,29 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     return home.resolve("mirrored");
   }
 
+  /** Keeps enough mirrors for the failure of so many drives, including that of the replica. */
+  public void survive(IntSupplier driveCount) {
+    survivedDrives = driveCount;
+  }
+
+  private int wantedCount() {
+    return Math.max(MIN_MIRROR_COUNT, survivedDrives.getAsInt());
+  }
+
   /** Returns true if mirrors existed when the replica was opened. */
   public boolean hasMirrors() {
     return !set.disks().isEmpty();
   }
 
   /**
-   * Starts to keep the mirrors complete. Waits for the first one, unless all disks share one device
-   * or the index is large.
+   * Starts to keep the mirrors complete. Waits for the first ones, unless all disks share one
+   * device or the index is large.
    *
    * @param source returns the disks that accept writes
    * @param fast selects the drives that get the mirrors as long as they have room
    */
   public void start(Supplier<List<DiskLocation>> source, Predicate<Drive> fast) throws IOException {
+    isStarting = disks().isEmpty();
     isFast = fast;
     disks = source;
     loop.orElseThrow().start();
@@ -754,9 +770,13 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     others.remove(OWN_DEVICE);
     otherDeviceCount = others.size();
     long deadline = System.nanoTime() + FIRST_MIRROR_TIMEOUT.toNanos();
-    while (!others.isEmpty() && disks().isEmpty() && System.nanoTime() - deadline < 0) {
+    while (isStarting
+        && !others.isEmpty()
+        && (disks().isEmpty() || !joining.isEmpty())
+        && System.nanoTime() - deadline < 0) {
       pause();
     }
+    isStarting = false;
   }
 
   private static void pause() throws IOException {
@@ -780,7 +800,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   /** Returns the protection of the replica. */
   public State state() {
     var complete = disks();
-    int missingCount = Math.min(MIRROR_COUNT, otherDeviceCount) - complete.size();
+    int missingCount = Math.min(wantedCount(), otherDeviceCount) - complete.size();
     boolean hasOthers = otherDeviceCount > 0;
     return new State(
         Math.max(hasOthers && !withoutSet.isEmpty() ? 1 : 0, missingCount),
@@ -1030,7 +1050,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     Stream.concat(mirrors.stream(), joining.stream())
         .forEach(
             mirror -> mirror.copyBaseIfDue(rows, checkpoints().resolve(mirror.disk().toString())));
-    return mirrors.isEmpty() && !joining.isEmpty() ? FIRST_POLL_INTERVAL : POLL_INTERVAL;
+    return (isStarting || mirrors.isEmpty()) && !joining.isEmpty()
+        ? FIRST_POLL_INTERVAL
+        : POLL_INTERVAL;
   }
 
   /**
@@ -1043,15 +1065,15 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
             .map(DiskLocation::disk)
             .toList();
     var slow = mirrors.stream().filter(mirror -> !fast.contains(mirror.disk())).findFirst();
-    if (mirrors.size() > MIRROR_COUNT) {
+    if (mirrors.size() > wantedCount()) {
       var surplus = slow.orElseGet(mirrors::getFirst);
       relieved.add(surplus.disk());
-      remove(surplus, "a faster drive has taken it");
+      remove(surplus, "a faster drive has taken it, or fewer mirrors are needed");
       return;
     }
     for (var disk : candidates(usable, fast)) {
       boolean isBetter = slow.isPresent() && fast.contains(disk.disk()) && !hasFailed(disk);
-      if (mirrors.size() + joining.size() < MIRROR_COUNT + (isBetter ? 1 : 0) && !isUsed(disk)) {
+      if (mirrors.size() + joining.size() < wantedCount() + (isBetter ? 1 : 0) && !isUsed(disk)) {
         join(disk);
       }
     }
