@@ -219,8 +219,11 @@ durability:
   replacement-time: 1 d
   # Nines of durability per year for which codes are chosen; a class that is not named has the goal of STANDARD.
   goal-nines: {STANDARD: 11}
+  # Drives that may fail, instead of a goal: {STANDARD: 2} is like RAIDZ2, and holds for each class that is not named.
+  # 'ninebark plan' shows the choices. An existing store follows these keys only after 'ninebark disk codes --yes'.
+  parity: {}
   # true gives a cluster codes that survive the loss of an AZ and one more disk, such as RS(7,5); false saves that space.
-  # null means true for a new cluster of three AZs. A change re-encodes all data: 'ninebark plan' shows the space first.
+  # null means true for a new cluster of three AZs. After a change, 'ninebark disk codes' shows the result and applies it.
   survives-az-and-disk: null
   # Speed of the link of each storage node in Gbit/s. It limits the assumed rate of a rebuild, until one was measured.
   link-gbit-per-second: 10

@@ -29,6 +29,7 @@ import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.config.LogFormat;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.config.ParityOption;
 import ninebark.deploy.setup.config.Profile;
 import ninebark.deploy.setup.minio.DriveArguments;
 import ninebark.deploy.setup.minio.MinioCertificates;
@@ -48,6 +49,7 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -109,6 +111,8 @@ final class ServerCommand implements Callable<Integer> {
             + " store already, that store moves onto the others."
       })
   private List<String> folders = List.of();
+
+  @Mixin private ParityOption parity = new ParityOption();
 
   @Option(
       names = {"--listen", "--address"},
@@ -361,7 +365,7 @@ final class ServerCommand implements Callable<Integer> {
       throws IOException, ConfigException {
     var file =
         config.isPresent() ? ConfigFile.read(config.get(), profile.defaults()) : profile.defaults();
-    var settings = minio.configure(file);
+    var settings = parity.applyTo(minio.configure(file));
     if (json || settings.logFormat() == LogFormat.JSON) {
       JsonLines.use();
     }

@@ -15,7 +15,8 @@ public record Scheme(Generator generator, int k, int m) {
   /** Maximum number of shards of a stripe: GF(2^8) has 255 non-zero elements. */
   public static final int MAX_SHARDS = 255;
 
-  private static final Pattern LABEL = Pattern.compile("RS\\((\\d{1,3}),\\s?(\\d{1,3})\\)");
+  private static final Pattern LABEL =
+      Pattern.compile("(?i)(?:RS\\((?=.*\\))|RS:|(?=\\d+\\+))(\\d{1,3})[,+]\\s?(\\d{1,3})\\)?");
   private static final Pattern FORMAT =
       Pattern.compile("rs-(vandermonde|cauchy|power)-(\\d{1,3})-(\\d{1,3})");
 
@@ -61,7 +62,7 @@ public record Scheme(Generator generator, int k, int m) {
     return new Scheme(Generator.POWER, k, m);
   }
 
-  /** Parses the notation of users, {@code RS(6,2)}. */
+  /** Parses the notation of users, {@code RS(6,2)}, and also {@code rs:6,2} and {@code 6+2}. */
   public static Scheme parse(String text) {
     var match = LABEL.matcher(text);
     if (!match.matches()) {

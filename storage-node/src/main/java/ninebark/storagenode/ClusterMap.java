@@ -120,6 +120,11 @@ public record ClusterMap(
     return ((IndexedGroups) groups).using(disk);
   }
 
+  /** Returns the number of parity shards of a storage class, if the owner has chosen it. */
+  public Optional<Integer> chosenParity(String storageClass) {
+    return codes.flatMap(chosen -> chosen.parity(storageClass));
+  }
+
   /** Returns true if groups should survive the loss of an AZ and one more disk. */
   public boolean keepsSpare() {
     return codes.filter(ChosenCodes::keepsSpare).isPresent();

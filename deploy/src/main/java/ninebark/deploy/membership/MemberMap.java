@@ -128,8 +128,6 @@ public final class MemberMap {
       }
     }
     return map.next(disks, map.groups(), draining, true, failed)
-        .withCodes(
-            map.codes()
-                .map(codes -> new ChosenCodes(codes.byClass(), false, true, codes.demands())));
+        .withCodes(map.codes().map(ChosenCodes::ofSingleServer));
   }
 }

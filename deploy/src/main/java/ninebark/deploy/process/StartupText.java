@@ -50,10 +50,14 @@ public final class StartupText {
     }
     text.append(
         "\n  Each storage class has an erasure code, where RS(k,m) means k data and m parity"
-            + " shards.\n  These are the codes, and the failures that they survive:\n");
+            + " shards.\n  These are the codes, and the failures that the healthy store survives:\n");
     for (var sentence : store.guarantees()) {
       text.append("  ").append(sentence).append('\n');
     }
+    store
+        .offeredCodes()
+        .ifPresent(
+            offer -> text.append("  NOTE: %s; see 'ninebark disk codes'.%n".formatted(offer)));
     if (store.isDrainingDataFolder()) {
       text.append(
           "  Older objects are moving from the data folder to the drives; 'ninebark status' shows"

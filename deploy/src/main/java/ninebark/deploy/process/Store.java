@@ -176,7 +176,12 @@ public final class Store implements ServerProcess {
         data.map.get(),
         data.classes,
         data.server().isPresent(),
+        domains().drives().size() == 1 ? 0 : admin.status.usualDriveLimit(),
         name -> Optional.of(durability.apply(name)));
+  }
+
+  Optional<String> offeredCodes() {
+    return admin.codes.offer();
   }
 
   boolean isDrainingDataFolder() {

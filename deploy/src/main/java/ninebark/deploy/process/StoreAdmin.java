@@ -17,6 +17,7 @@ import ninebark.deploy.admin.backup.BackupEndpoints;
 import ninebark.deploy.admin.client.LocalServer;
 import ninebark.deploy.admin.clock.ClockEndpoints;
 import ninebark.deploy.admin.diagnose.DiagnoseEndpoints;
+import ninebark.deploy.admin.disk.CodeEndpoints;
 import ninebark.deploy.admin.disk.DiskEndpoints;
 import ninebark.deploy.admin.durability.DurabilityEndpoints;
 import ninebark.deploy.admin.durability.DurabilityMonitor;
@@ -121,6 +122,7 @@ final class StoreAdmin {
 
   private final Optional<ListChanges> members;
   private final Optional<VoterUpkeep> voter;
+  final CodeEndpoints codes;
   final DurabilityMonitor durability;
   final StatusCollector status;
   final HttpServer listener;
@@ -145,6 +147,7 @@ final class StoreAdmin {
     upkeep = members.map(list -> resources.add(upkeep(list)));
     earlierCodes = data.server().map(_ -> resources.add(workers.earlierCodes()));
     voter = data.cluster().flatMap(MemberBackend::voter);
+    codes = new CodeEndpoints(data.map, planning());
     durability = resources.add(durability());
     quotas = resources.add(QuotaMonitor.start(data.index, buckets, meters));
     keys = resources.add(new KeyUpkeep(data, gateway.identities(), buckets, clock));
@@ -245,6 +248,7 @@ final class StoreAdmin {
   Map<String, AdminEndpoint> endpoints(Map<String, String> environment) {
     var endpoints = new HashMap<String, AdminEndpoint>();
     endpoints.putAll(ScrubEndpoints.of(workers.scrubber, buckets, data.cipher));
+    endpoints.putAll(codes.endpoints());
     endpoints.putAll(DurabilityEndpoints.of(durability));
     var disks =
         new DiskEndpoints(
@@ -423,7 +427,7 @@ final class StoreAdmin {
             partitions.<Supplier<List<PartitionList.Row>>>map(all -> all::newest).orElse(List::of),
             () -> s3.certificates.map(ServerCertificates::validUntil),
             this::keyStatus,
-            durability::status,
+            () -> durability.status().withOffer(codes.offer()),
             s3.audit::failure,
             () -> s3.auditCopies.stream().flatMap(copy -> copy.failure().stream()).toList(),
             () ->

@@ -21,7 +21,8 @@ class DrainCommandTest {
   @TempDir Path folder;
 
   @Test
-  void a_server_loses_a_drive_that_its_code_needs_only_if_its_owner_agrees() throws Exception {
+  void a_server_loses_a_drive_that_its_code_needs_or_changes_its_parity_only_if_its_owner_agrees()
+      throws Exception {
     var drives = new ArrayList<Path>();
     for (int number = 0; number < 5; number++) {
       drives.add(Files.createDirectories(folder.resolve("d" + number).resolve("disk")));
@@ -46,6 +47,17 @@ class DrainCommandTest {
           .hasMessageContaining("--accept-less-protection");
       CommandOutput.printed(0, "disk", "drain", drive, data, "--yes", "--accept-less-protection");
       CommandOutput.printed(0, "disk", "cancel", drive, data);
+
+      assertThat(CommandOutput.printed(0, "disk", "codes", "--parity=2", data))
+          .contains("RS(2,3)", "RS(3,2) survives any 2 drives of 5", "Nothing was changed");
+      CommandOutput.printed(1, "disk", "codes", "--parity=2", data, "--yes");
+      CommandOutput.printed(
+          0, "disk", "codes", "--parity=2", data, "--yes", "--accept-less-protection");
+      assertThat(CommandOutput.printed(0, "disk", "codes", data))
+          .contains("RS(3,2)", "nothing to change");
+      assertThat(store.pages().json("/status").toString())
+          .contains("RS(3,2)")
+          .doesNotContain("below the goal");
     }
   }
 }

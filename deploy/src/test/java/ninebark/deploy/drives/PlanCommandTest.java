@@ -82,7 +82,8 @@ class PlanCommandTest {
             .orElseThrow();
 
     assertThat(run(example))
-        .contains("RS(5,3)", "after a day RS(4,4)", "the drives are 90 % full")
+        .contains("RS(5,3) survives any 3", "the drives are 90 % full")
+        .containsPattern("usable space 8[0-9.]+ TB")
         .endsWith("Everything fits. exit 0");
   }
 
@@ -120,9 +121,9 @@ class PlanCommandTest {
     assertThat(run(EIGHT_DRIVES + "--objects 100M --data 1.2TB --uploads-per-day 10GB"))
         .contains("10 GB of them are in the index")
 
-        // 1.19 TB in RS(4,4), and an index of 24 GB in three copies and in RS(5,3).
-        .contains("the store takes 2.49 TB");
-    assertThat(run(EIGHT_DRIVES + "--objects 1M --data 0.1PB --uploads-per-day 0"))
+        // 1.19 TB in RS(5,3), and an index of 24 GB in three copies and in RS(5,3).
+        .contains("the store takes 2.02 TB");
+    assertThat(run(EIGHT_DRIVES + "--objects 1M --data 0.125PB --uploads-per-day 0"))
         .contains("The data fills the drives to 125 %");
   }
 
@@ -190,11 +191,8 @@ class PlanCommandTest {
             "scrub: {hdd-interval: 1 d}\nclasses: {STANDARD: {scheme: 'RS(6,2)'}}");
 
     assertThat(run(EIGHT_DRIVES + "--objects 9M --uploads-per-day 0 --config " + config))
-        .contains(
-            "RS(6,2)",
-            "usable space 108 TB",
-            "'scrub' is due every 24 h",
-            "below its goal of 11 nines");
+        .contains("RS(6,2)", "usable space 108 TB", "'scrub' is due every 24 h")
+        .doesNotContain("below its goal");
   }
 
   @Test
@@ -213,7 +211,9 @@ class PlanCommandTest {
             0,
             0,
             0);
-    var config = Files.writeString(folder.resolve("c.yaml"), "disk: {sleep: true}");
+    var config =
+        Files.writeString(
+            folder.resolve("c.yaml"), "{disk: {sleep: true}, durability: {parity: {STANDARD: 3}}}");
 
     double awake = new Plan(store, NinebarkConfig.DEFAULT).durability().nines().value();
     double asleep = new Plan(store, ConfigFile.read(config)).durability().nines().value();
@@ -248,5 +248,18 @@ class PlanCommandTest {
         .contains("of which 25 TB cannot be used")
         .contains("RS(2,3) survives any 3 drives of 6");
     assertThat(run(command + 5)).contains("found 6 sizes").endsWith("exit 2");
+  }
+
+  @Test
+  void the_drives_alone_show_the_trade_and_a_chosen_parity_needs_no_goal() {
+    assertThat(run("plan --drives 6 --drive-size 8TB"))
+        .containsPattern("--parity 2 RS\\(4,2\\) 32 TB [^-]* RAIDZ2, MinIO's EC:2")
+        .contains("--parity 3 (default) RS(3,3) 24 TB")
+        .endsWith("exit 0");
+    var four = "plan --drives 4 --drive-size 8TB --objects 1M";
+    assertThat(run(four)).contains("below its goal of 11 nines").endsWith("exit 1");
+    assertThat(run(four + " --parity 2")).endsWith("Everything fits. exit 0");
+    assertThat(run(four + " --parity 4")).contains("these drives allow at most 3");
+    assertThat(run(four + " --parity 0")).contains("found 0, expected 1 to 8");
   }
 }

@@ -482,7 +482,8 @@ class LabPageTest {
       disks.add(Files.createDirectory(folder.resolve("d" + at)));
       Files.writeString(disks.getLast().resolve(Hardware.DECLARATION), "name d" + at);
     }
-    var yaml = "durability: {assumed-afr-percent: 3, goal-nines: {STANDARD: 6}}\ndisks: " + disks;
+    var yaml =
+        "disk: {capacity-bytes: 10 GiB}\ndurability: {assumed-afr-percent: 3}\ndisks: " + disks;
     try (var store = TestStore.start(folder.resolve("data"), yaml);
         var console = new LabBrowser(BrowserPage.open(folder.resolve("console")))) {
       Await.await(

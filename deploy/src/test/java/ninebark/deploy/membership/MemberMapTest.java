@@ -69,7 +69,7 @@ class MemberMapTest {
             .toList();
     var added = MemberMap.follow(map, machines, disks).orElseThrow();
     assertThat(ClusterMapChange.refusal(map, added)).isEmpty();
-    map = new StorePlanner(CONFIG.planner(), StorePlanner.Kind.CLUSTER).plan(added);
+    map = new StorePlanner(CONFIG.planner(), StorePlanner.Kind.CLUSTER).plan(map, added);
     assertThat(new StorePlanner(CONFIG.planner(), StorePlanner.Kind.CLUSTER).plan(map))
         .as("a restart changes nothing")
         .isEqualTo(map);

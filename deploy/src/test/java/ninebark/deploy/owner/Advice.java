@@ -90,14 +90,15 @@ record Advice(Rack rack, Changes changes, Contents contents) {
   }
 
   /**
-   * Follows the notes on the root key, on unusable space and on the nines, each of which must go
-   * away.
+   * Follows the notes on the root key, on other codes, on unusable space and on the nines, each of
+   * which must go away.
    */
   void followNotes() throws Exception {
     for (var subject :
         List.of(
             "no copy of the root key",
             "all data is on one drive",
+            "than the present code",
             "cannot be used",
             "below the goal")) {
       var note =
@@ -116,6 +117,10 @@ record Advice(Rack rack, Changes changes, Contents contents) {
   private void followNote(Finding note) throws Exception {
     int largest = rack.volumesWithShards().stream().mapToInt(Volume::mebibytes).max().orElseThrow();
     on(note, "keys root backup", _ -> copyRootKey());
+    on(
+        note,
+        "^'ninebark disk codes'",
+        _ -> rack.insist("/codes/change", "accept-less-protection=true"));
     on(note, "disk rebalance start", _ -> rack.insist("/rebalance/start", ""));
     on(note, "^add drives \\(", _ -> changes.addDrive(rack.computers.getFirst()));
     on(

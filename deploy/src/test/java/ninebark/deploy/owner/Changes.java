@@ -68,6 +68,25 @@ final class Changes {
     rack.restart(List.of(computer));
   }
 
+  /**
+   * Starts one machine with a parity, so that the others disagree, and then agrees to its codes.
+   */
+  void chooseParity(Computer computer) throws Exception {
+    if (computer.settings.containsKey("classes")) {
+      // A scheme leaves no choice.
+      return;
+    }
+    int parity = random.nextInt(1, Math.clamp(rack.volumesWithShards().size() / 2, 1, 3) + 1);
+    var before = rack.status().codes();
+    computer.settings.put("durability", "{parity: {STANDARD: %d}}".formatted(parity));
+    rack.restart(List.of(computer));
+    assertThat(rack.status().codes()).as("the codes before the owner agrees").isEqualTo(before);
+    rack.insist("/codes/change", "accept-less-protection=true&parity=" + parity);
+    assertThat(rack.status().codes()).endsWith("," + parity + ")");
+    // The store must remember the choice.
+    computer.settings.remove("durability");
+  }
+
   void drain(Volume drive) {
     leavingDrive = Optional.of(drive).filter(_ -> beginDrain("disk=" + drive.path()));
   }

@@ -61,6 +61,10 @@ final class History {
       status = settle();
       collectPromises();
     }
+    await(
+        rack,
+        "gives one answer on what may fail",
+        one -> one.drivesThatMayFail() == one.drivesThatUsuallyMayFail());
     contents.verify(rack.gateway());
     for (var promise : promises) {
       promise.test(rack);
@@ -75,7 +79,7 @@ final class History {
         switch (act) {
           case JOIN, CHANGE_CLOCK -> true;
           case ADD_DRIVE, FOLLOW_NOTES -> hasDrives || !status.isCluster();
-          case FILL, MOVE_DRIVES, SWAP_DRIVES -> hasDrives;
+          case FILL, CHOOSE_PARITY, MOVE_DRIVES, SWAP_DRIVES -> hasDrives;
           case DRAIN_DRIVE, CANCEL_DRAIN -> computer.drives.size() > 1;
           case REPLACE_DRIVE, LOSE_DRIVE, GIVE_UP_DRIVE ->
               computer.drives.size() > 1 && status.drivesThatMayFail() > 0;
@@ -106,6 +110,7 @@ final class History {
         await(rack, "notices the wrong clock", status -> status.says("clock"));
       }
       case FOLLOW_NOTES -> advice.followNotes();
+      case CHOOSE_PARITY -> changes.chooseParity(computer);
       case JOIN -> changes.join(Optional.empty());
       case LOSE_MAJORITY -> changes.continueAlone(computer);
       case LEAVE -> changes.drain(computer);

@@ -35,6 +35,7 @@ class OwnerModelTest {
         List.of(
             Fix.RENEWED_SHARES.script,
             "21:ONLY_DRIVES:2:LOSE_SYSTEM_DISK+KILL,SWAP_DRIVES+KILL",
+            "1:ONLY_DRIVES:6:SWAP_DRIVES,CHOOSE_PARITY+KILL",
             "1003:SYSTEM_DISK:4:DRAIN_DRIVE+FULL",
             "1006:ONE_FOLDER:3:ADD_DRIVE+KILL,FILL"));
   }

@@ -42,6 +42,7 @@ record Script(long seed, Layout layout, int driveCount, List<Step> steps) {
     FILL,
     CHANGE_CLOCK,
     FOLLOW_NOTES,
+    CHOOSE_PARITY,
     JOIN,
     LEAVE,
     LOSE_MACHINE,

@@ -34,6 +34,14 @@ record Status(JsonNode json) {
         .orElseThrow();
   }
 
+  String codes() {
+    return standard().required("scheme").asString();
+  }
+
+  int drivesThatUsuallyMayFail() {
+    return standard().requiredAt("/tolerance/usualRedundancy").asInt();
+  }
+
   int drivesThatMayFail() {
     return standard().requiredAt("/tolerance/remainingRedundancy").asInt();
   }
@@ -108,7 +116,7 @@ record Status(JsonNode json) {
   public String toString() {
     return "%s on %d disks, %d drives and the machines %s may fail%s"
         .formatted(
-            standard().required("scheme").asString(),
+            codes(),
             disks().size(),
             drivesThatMayFail(),
             machinesThatMayFail(),

@@ -99,6 +99,17 @@ public record FaultTolerance(
             .thenComparing(DomainTolerance::fatalDomain));
   }
 
+  /** Returns the tolerance of a store whose index or keys survive only so many failed drives. */
+  public FaultTolerance limitedTo(int driveCount) {
+    return new FaultTolerance(
+        disks,
+        nodes,
+        azs,
+        spareShards,
+        Math.min(drives, driveCount),
+        Math.min(spareDrives, driveCount - 1));
+  }
+
   /** Returns the first unmet requirement, empty if the demand is met. */
   public Optional<String> shortfall(Placement.Demand demand) {
     if (azs.survived < demand.azs()) {

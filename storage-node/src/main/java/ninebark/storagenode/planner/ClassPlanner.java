@@ -12,7 +12,6 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
-import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ChosenCodes.Schemes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -31,14 +30,15 @@ import ninebark.storagenode.units.Amounts;
  * Decides how each storage class stores its data on the disks of a cluster map, and adds the
  * placement groups that are missing for that.
  *
- * <p>Every start of a gateway asks it about dozens of schemes. It answers from a sample of a few
- * groups, which survive as many AZs as any number of them would. All groups of a scheme are placed
- * only once, when a class first needs them.
+ * <p>A choice asks it about dozens of schemes. It answers from a sample of a few groups, which
+ * survive as many AZs as any number of them would. All groups of a scheme are placed only once,
+ * when a class first needs them.
  *
  * <p>Threads: one.
  */
 public final class ClassPlanner {
   private static final int SAMPLE_GROUPS = 16;
+  private static final Optional<String> ALL_DISKS = Optional.empty();
 
   /** So many machines with one drive each survive two failures, and hold more than four did. */
   private static final int AZS_FOR_WHOLE_DRIVES = 5;
@@ -63,12 +63,22 @@ public final class ClassPlanner {
   }
 
   /**
-   * @param before the store before a change. Without it, the sizes of drives are ignored
+   * @param before the store before a change, which has no groups if the codes are chosen as for a
+   *     new store. Without it, the sizes of drives are ignored
    */
   ClassPlanner(ClusterMap map, PlannerConfig config, Optional<ClassPlanner> before) {
     this.before = before;
     this.map = map;
     this.config = config;
+  }
+
+  PlannerConfig config() {
+    return config;
+  }
+
+  /** Returns true if it plans a change, and does not only describe a map. */
+  boolean isChoosing() {
+    return before.isPresent();
   }
 
   /** Returns the map with the groups that were added. Its epoch has no meaning. */
@@ -99,15 +109,58 @@ public final class ClassPlanner {
             .scheme()
             .map(scheme -> new Schemes(scheme, scheme))
             .or(() -> map.codes().map(codes -> codes.byClass().get(name)))
+            .or(() -> kept(name, deviceClass))
             .orElseGet(() -> choose(name, deviceClass));
     return new Kinds(
         new StripeKind(schemes.upload(), deviceClass, storageClass.compression()),
         new StripeKind(schemes.longTerm(), deviceClass, storageClass.compression()));
   }
 
+  /**
+   * Returns the codes in use if they stay. Other codes re-encode all data, so neither a start nor
+   * other settings nor further drives replace codes that the disks can still provide. Drains and
+   * joins may, because they show their result first.
+   */
+  private Optional<Schemes> kept(String name, Optional<String> deviceClass) {
+    var inUse =
+        before.flatMap(earlier -> earlier.map.codes()).map(codes -> codes.byClass().get(name));
+    if (inUse.isEmpty() || isRestructured(before.get())) {
+      return Optional.empty();
+    }
+    boolean shrinks = !ids(ALL_DISKS).containsAll(before.get().ids(ALL_DISKS));
+    Predicate<Scheme> fits =
+        scheme -> isPossible(name, scheme, deviceClass, shrinks && map.keepsSpare());
+    return inUse.filter(
+        schemes ->
+            !(shrinks && followsSizes(deviceClass))
+                && fits.test(schemes.upload())
+                && fits.test(schemes.longTerm()));
+  }
+
+  /**
+   * Returns true if machines join or leave, a drain is cancelled, or disks change that were only
+   * folders.
+   */
+  private boolean isRestructured(ClassPlanner earlier) {
+    var was = earlier.disksOf(ALL_DISKS);
+    return !earlier.ids(ALL_DISKS).equals(ids(ALL_DISKS))
+        && (!was.hasSeparateDrives()
+            || !shape(was).equals(shape(disksOf(ALL_DISKS)))
+            || !Collections.disjoint(earlier.map.draining(), ids(ALL_DISKS)));
+  }
+
+  /**
+   * Returns the number of machines in each AZ, which the replacement of a machine does not change.
+   */
+  private static List<Integer> shape(FailureDomains tree) {
+    return tree.azs().stream().map(az -> az.machines().size()).sorted().toList();
+  }
+
   /** A cluster whose disks are too few for a spare shard gets the codes that it has without. */
   private Schemes choose(String name, Optional<String> deviceClass) {
-    if (map.keepsSpare() && config.classes().get(name).survivesAzsCount() > 0) {
+    boolean wantsSpare =
+        map.chosenParity(name).isEmpty() || config.durability().survivesAzAndDisk().orElse(false);
+    if (map.keepsSpare() && wantsSpare && config.classes().get(name).survivesAzsCount() > 0) {
       var schemes = choose(name, deviceClass, true);
       if (isPossible(name, schemes.upload(), deviceClass, true)) {
         return schemes;
@@ -125,7 +178,8 @@ public final class ClassPlanner {
     var tree = disksOf(deviceClass);
     Predicate<Scheme> fits = scheme -> isPossible(name, scheme, deviceClass, needsSpare);
     boolean isCluster = !tree.isSingleServer();
-    var byFolders = new SchemeChoice(tree.folders(), config, isCluster, needsSpare, fits);
+    var parity = map.chosenParity(name);
+    var byFolders = new SchemeChoice(tree.folders(), config, isCluster, needsSpare, parity, fits);
     if (tree.drives().stream().allMatch(drive -> drive.hardware().names().isEmpty())) {
       return byFolders.usual();
     }
@@ -141,7 +195,8 @@ public final class ClassPlanner {
                 sample(new StripeKind(scheme, deviceClass, Optional.empty()))
                         instanceof Placement.Result.Placed(_, var sample)
                     && sample.drives() == scheme.m());
-    var byDrives = new SchemeChoice(wholeDrives(tree), config, isCluster, needsSpare, isApart);
+    var byDrives =
+        new SchemeChoice(wholeDrives(tree), config, isCluster, needsSpare, parity, isApart);
     if (tree.dividesSingleDrives()
         && tree.azs().size() >= AZS_FOR_WHOLE_DRIVES
         && mayLeaveFolders(name, deviceClass, isApart)) {
@@ -156,7 +211,7 @@ public final class ClassPlanner {
             Stream.of(schemes.upload(), schemes.longTerm())
                 .allMatch(
                     scheme -> hasGroups(new StripeKind(scheme, deviceClass, Optional.empty())));
-    if (map.groups().isEmpty() || isPlaced.test(wanted)) {
+    if (before.orElse(this).map.groups().isEmpty() || isPlaced.test(wanted)) {
       return wanted;
     }
     // Other codes need room that a store may lack, so it keeps those that it chose by folders.
@@ -182,16 +237,12 @@ public final class ClassPlanner {
                         || !before.get().ids(deviceClass).equals(ids(deviceClass)));
   }
 
-  /** Returns the codes in use, unless the owner has asked for a new choice by other settings. */
+  /** Returns the codes in use, unless the owner has asked for a new choice. */
   private Optional<Kinds> present(String name) {
     return before
-        .filter(earlier -> earlier.demands().isEmpty() || earlier.demands().equals(demands()))
+        .filter(earlier -> !earlier.map.groups().isEmpty())
         .map(earlier -> earlier.kinds(name))
         .filter(kinds -> !map.groups(kinds.longTerm).isEmpty());
-  }
-
-  private String demands() {
-    return map.codes().map(ChosenCodes::demands).orElse("");
   }
 
   /** Returns true if no disk has left, and yet these codes give less than the codes in use gave. */
@@ -204,7 +255,7 @@ public final class ClassPlanner {
     var was = present.get().longTerm;
     var earlierIds = earlier.ids(was.deviceClass());
     return ids(deviceClass).containsAll(earlierIds)
-        && !(earlier.demands().isEmpty() && earlierIds.equals(ids(deviceClass)))
+        && !earlierIds.equals(ids(deviceClass))
         && (!UnequalDrives.hasParityOf(next, present.get().schemes())
             || !yieldOf(new StripeKind(next.longTerm(), deviceClass, Optional.empty()))
                 .isAtLeast(earlier.yieldOf(was)));
@@ -224,16 +275,18 @@ public final class ClassPlanner {
 
   private Schemes forSizes(
       String name, Optional<String> deviceClass, SchemeChoice choice, Predicate<Scheme> fits) {
+    var usual = forGoal(name, choice);
+    boolean hasGoal = map.chosenParity(name).isEmpty();
     Map<Scheme, UnequalDrives.Yield> known = new HashMap<>();
     Function<Scheme, UnequalDrives.Yield> yields =
         scheme ->
             known.computeIfAbsent(
                 scheme,
                 _ ->
-                    fits.test(scheme)
+                    (hasGoal || scheme.m() == usual.longTerm().m()) && fits.test(scheme)
                         ? yieldOf(new StripeKind(scheme, deviceClass, Optional.empty()))
                         : UnequalDrives.Yield.NONE);
-    var usual = forGoal(name, choice);
+
     if (Stream.of(usual.upload(), usual.longTerm())
         .anyMatch(scheme -> yields.apply(scheme).usableBytes() == 0)) {
       return usual;
@@ -246,7 +299,8 @@ public final class ClassPlanner {
         new UnequalDrives(
             usual,
             yields,
-            schemes -> Math.min(config.durability().goal(name), choice.nines(schemes)),
+            schemes ->
+                hasGoal ? Math.min(config.durability().goal(name), choice.nines(schemes)) : 0,
             Math.max(parity, SchemeChoice.WIDEST.m()));
     if (present.isEmpty()) {
       return drives.forNewStore();
@@ -267,7 +321,11 @@ public final class ClassPlanner {
     return new UnequalDrives.Yield(
         usableBytes(kind),
         tolerance(kind).map(survived -> survived.azs().survived()).orElse(0),
-        tolerance(kind).map(FaultTolerance::drives).orElse(0));
+        survivedDrives(kind));
+  }
+
+  int survivedDrives(StripeKind kind) {
+    return tolerance(kind).map(FaultTolerance::drives).orElse(0);
   }
 
   Capacity capacity(Optional<String> deviceClass) {
@@ -320,10 +378,7 @@ public final class ClassPlanner {
   }
 
   private Schemes forGoal(String name, SchemeChoice choice) {
-    double goal = config.durability().goal(name);
-    return config.classes().get(name).archive().isPresent()
-        ? choice.chooseForArchive(goal)
-        : choice.choose(goal);
+    return choice.choose(config.durability().goal(name));
   }
 
   private boolean isPossible(

@@ -36,7 +36,7 @@ public record StorageClassConfig(
   /** Limits of the schemes that the store writes; the codecs support more shards. */
   private static final int MAX_K = 20;
 
-  private static final int MAX_M = 8;
+  static final int MAX_M = 8;
 
   /**
    * Delays of a restore, by the tier that the request names; an absent one is refused. Archived

@@ -21,6 +21,7 @@ import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.Capacity;
 import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.units.Amounts;
 
 /**
  * Plans the codes and placement groups for the drives that a store is to have. The first start,
@@ -30,11 +31,17 @@ import ninebark.storagenode.placement.Relocation;
  * change continues after any interruption. Positions leave the draining disks, data leaves the
  * codes that no class uses any more, and the groups of those codes are removed when they are empty.
  *
+ * <p>A store keeps its codes where it can. Only {@link #changeCodes}, for which the owner must ask,
+ * gives it the codes that a new store would get.
+ *
  * <p>Invariant: planning a planned map again returns the same map.
  */
 public record StorePlanner(PlannerConfig config, Kind kind) {
   /** With so many AZs, neither RS(6,2) nor RS(10,4) survives the loss of one. */
   private static final int THREE_AZS = 3;
+
+  /** A code that holds less than this share more is not offered. */
+  private static final double NOTABLE_GAIN = 0.03;
 
   public enum Kind {
     SERVER,
@@ -59,7 +66,125 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
   public ClusterMap first(UUID cluster, List<DiskLocation> disks, Set<String> classes)
       throws ConfigException {
     var empty = new ClusterMap(cluster, 0, disks, List.of());
-    return following(empty, choose(empty, empty, classes, config));
+    return asNewStore(empty, classes, config.durability().parity(), config);
+  }
+
+  /**
+   * Plans that a store gets the codes that a new store would get.
+   *
+   * @param parities the parity shards of those storage classes that should not follow their goal
+   * @param acceptsLessProtection true if the store may survive fewer failures afterwards
+   */
+  public Relocation.Result changeCodes(
+      ClusterMap map,
+      Map<String, Integer> parities,
+      GroupBytes stored,
+      boolean acceptsLessProtection) {
+    ClusterMap planned;
+    try {
+      planned = asNewStore(map, config.classes().keySet(), parities, attainable(map));
+    } catch (ConfigException impossible) {
+      return new Relocation.Result.Refused(Failures.describe(impossible));
+    }
+    var before = shape(map);
+    var after = shape(planned);
+    // Cheaper codes are welcome, however full the store is.
+    return after
+        .shortage(stored)
+        .filter(_ -> after.usableBytes() < before.usableBytes())
+        .or(() -> after.lostClass(before))
+        .or(
+            () ->
+                after
+                    .lostProtection(before)
+                    .filter(_ -> !acceptsLessProtection)
+                    .map(
+                        loss ->
+                            loss
+                                + "; to change the codes nevertheless, add --accept-less-protection"))
+        .<Relocation.Result>map(Relocation.Result.Refused::new)
+        .orElse(
+            new Relocation.Result.Planned(
+                planned.equals(map) ? map.withGroups(map.groups()) : planned));
+  }
+
+  private ClusterMap asNewStore(
+      ClusterMap map, Set<String> names, Map<String, Integer> parities, PlannerConfig demands)
+      throws ConfigException {
+    var planned = provide(forNewStore(map, parities, demands), names);
+    var planner = new ClassPlanner(planned, demands);
+    for (var name : names.stream().filter(parities::containsKey).toList()) {
+      var scheme = planner.kinds(name).longTerm().scheme();
+      if (scheme.m() != parities.get(name)) {
+        var reason =
+            config.classes().get(name).scheme().isPresent()
+                ? "its scheme is %s; remove one of the two settings".formatted(scheme)
+                : "these drives allow at most %d; 'ninebark plan' shows the choices"
+                    .formatted(scheme.m());
+        throw new ConfigException(
+            "choice of parity",
+            List.of(
+                "%s should have a parity of %d, but %s"
+                    .formatted(name, parities.get(name), reason)));
+      }
+    }
+    return following(map, planned);
+  }
+
+  private ClassPlanner forNewStore(
+      ClusterMap map, Map<String, Integer> parities, PlannerConfig demands) throws ConfigException {
+
+    var empty = new ClusterMap(map.cluster(), 0, map.disks(), List.of());
+    return choosing(empty, map, withSpareDecided(undecided(parities), map), demands);
+  }
+
+  /** Returns the configured parities, and those that the owner chose earlier for other classes. */
+  public Map<String, Integer> wantedParities(ClusterMap map) {
+    var parities = new HashMap<>(map.codes().orElse(ChosenCodes.NONE).parities());
+    parities.putAll(config.durability().parity());
+    return parities;
+  }
+
+  /**
+   * Says why the owner may want to {@linkplain #changeCodes change the codes}; empty if that would
+   * gain too little for re-encoding all data. It places only samples of groups.
+   */
+  public Optional<String> offer(ClusterMap map) throws ConfigException {
+    var demands = attainable(map);
+    var present = new ClassPlanner(map, demands);
+    for (var wanted : new TreeMap<>(config.durability().parity()).entrySet()) {
+      var scheme = present.kinds(wanted.getKey()).longTerm().scheme();
+      if (scheme.m() != wanted.getValue()) {
+        return Optional.of(
+            "the settings ask for a parity of %d, but %s still has %s"
+                .formatted(wanted.getValue(), wanted.getKey(), scheme));
+      }
+    }
+    var fresh = forNewStore(map, wantedParities(map), demands);
+    if (map.codes()
+        .map(ChosenCodes::demands)
+        .filter(digest -> !digest.isEmpty() && !digest.equals(demandsDigest()))
+        .isPresent()) {
+      for (var name : config.classes().keySet()) {
+        if (!fresh.kinds(name).equals(present.kinds(name))) {
+          return Optional.of(
+              "the settings of durability have changed, but %s still has its earlier codes"
+                  .formatted(name));
+        }
+      }
+    }
+    var now = present.kinds(StorageClassConfig.STANDARD).longTerm();
+    var best = fresh.kinds(StorageClassConfig.STANDARD).longTerm();
+    double gain = (double) fresh.usableBytes(best) / (double) present.usableBytes(now) - 1;
+    if (Double.isFinite(gain) && gain >= NOTABLE_GAIN && !best.equals(now)) {
+      return Optional.of(
+          "%s would hold %s more than the present code %s"
+              .formatted(best.scheme(), Amounts.percent(gain), now.scheme()));
+    }
+    return Optional.of(
+            "%s would survive more failures than the present code %s"
+                .formatted(best.scheme(), now.scheme()))
+        .filter(_ -> fresh.survivedDrives(best) > present.survivedDrives(now));
   }
 
   /** Returns the next map for the same disks, or the same map if it needs no change. */
@@ -139,18 +264,11 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
   public ClusterMap keepCodes(ClusterMap before, ClusterMap changed) throws ConfigException {
     if (kind == Kind.SERVER) {
       return following(
-          before, provide(labelled(changed), config.classes().keySet(), config, Optional.empty()));
+          before, provide(new ClassPlanner(labelled(changed), config), config.classes().keySet()));
     }
-    var map =
-        labelled(changed)
-            .withCodes(changed.codes().or(() -> Optional.of(new ChosenCodes(Map.of(), false))));
+    var map = labelled(changed).withCodes(changed.codes().or(() -> Optional.of(ChosenCodes.NONE)));
     return following(
-        before,
-        provide(
-            map,
-            config.classes().keySet(),
-            new ClassPlanner(changed, config).attainable(),
-            Optional.empty()));
+        before, provide(new ClassPlanner(map, attainable(changed)), config.classes().keySet()));
   }
 
   /**
@@ -181,11 +299,10 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
     }
     var before = shape(map);
     // The codes that follow once the other failed disks are back need the same checks.
+    var withoutFailed = marked.next(map.disks(), map.groups(), draining, map.balancing(), Set.of());
     var end =
         awaitsDisks(marked)
-                && replan(
-                        map,
-                        marked.next(map.disks(), map.groups(), draining, map.balancing(), Set.of()))
+                && replan(withoutFailed, withoutFailed)
                     instanceof Relocation.Result.Planned(var healed)
             ? shape(healed)
             : after;
@@ -231,25 +348,55 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
 
   /** Returns the store that a map leads to. */
   public StoreShape shape(ClusterMap map) {
-    return new StoreShape(
-        map, kind == Kind.SERVER ? config : new ClassPlanner(map, config).attainable());
+    return new StoreShape(map, attainable(map));
+  }
+
+  private PlannerConfig attainable(ClusterMap map) {
+    return kind == Kind.SERVER ? config : new ClassPlanner(map, config).attainable();
   }
 
   private ClusterMap choose(
       ClusterMap before, ClusterMap changed, Set<String> names, PlannerConfig demands)
       throws ConfigException {
-    var undecided =
-        kind == Kind.SERVER
-            ? new ChosenCodes(Map.of(), false, true, demandsDigest())
-            : new ChosenCodes(
-                Map.of(),
-                config.durability().survivesAzAndDisk().orElseGet(() -> needsSpare(changed)),
-                false,
-                demandsDigest());
+    var codes = changed.codes().orElseGet(() -> undecided(Map.of()));
+    boolean isSettled =
+        !codes.byClass().isEmpty()
+            && changed.draining().isEmpty()
+            && before.disks().size() == changed.disks().size()
+            && before.draining().isEmpty();
     return provide(
+        choosing(
+            before,
+            changed,
+            isSettled && kind != Kind.SERVER
+                ? codes.ofCluster(codes.keepsSpare())
+                : withSpareDecided(codes, changed),
+            demands),
+        names);
+  }
+
+  private ChosenCodes undecided(Map<String, Integer> parities) {
+    return new ChosenCodes(Map.of(), false, false, demandsDigest(), parities);
+  }
+
+  /** An owner who has chosen the parity gets a spare shard only by asking for it too. */
+  private ChosenCodes withSpareDecided(ChosenCodes codes, ClusterMap map) {
+    return kind == Kind.SERVER
+        ? codes.ofSingleServer()
+        : codes.ofCluster(
+            config
+                .durability()
+                .survivesAzAndDisk()
+                .orElseGet(
+                    () -> codes.parity(StorageClassConfig.STANDARD).isEmpty() && needsSpare(map)));
+  }
+
+  private ClassPlanner choosing(
+      ClusterMap before, ClusterMap changed, ChosenCodes codes, PlannerConfig demands)
+      throws ConfigException {
+    return new ClassPlanner(
         labelled(kind == Kind.SERVER ? reweighted(changed) : changed)
-            .withCodes(Optional.of(undecided)),
-        names,
+            .withCodes(Optional.of(codes.withSchemes(Map.of()))),
         demands,
         Optional.of(new ClassPlanner(before, demands)));
   }
@@ -271,14 +418,13 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
   }
 
   /** Adds the codes and groups that classes lack. The epoch of the result has no meaning. */
-  private static ClusterMap provide(
-      ClusterMap map, Set<String> names, PlannerConfig demands, Optional<ClassPlanner> before)
+  private static ClusterMap provide(ClassPlanner planner, Set<String> names)
       throws ConfigException {
-    var planner = new ClassPlanner(map, demands, before);
+    var map = planner.map();
     Map<String, ChosenCodes.Schemes> chosen = new HashMap<>();
     var used = new ArrayList<StripeKind>();
     for (var name : names) {
-      var storageClass = demands.classes().get(name);
+      var storageClass = planner.config().classes().get(name);
       var kinds = planner.kinds(name);
       for (var stripes : List.of(kinds.upload(), kinds.longTerm())) {
         var refusal = planner.refusal(storageClass, stripes);
@@ -296,22 +442,12 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
     }
     // The group with the highest number is never removed, so it must not hold up a drain.
     var last = planner.map().group(new GroupId(planner.map().nextGroupNumber() - 1)).orElseThrow();
-    if (before.isPresent()
+    if (planner.isChoosing()
         && !map.draining().isEmpty()
         && used.stream().noneMatch(one -> one.scheme().equals(last.scheme()))) {
       planner.addGroups(used.getFirst(), 1);
     }
-    return planner
-        .map()
-        .withCodes(
-            map.codes()
-                .map(
-                    codes ->
-                        new ChosenCodes(
-                            chosen,
-                            codes.keepsSpare(),
-                            codes.isOfSingleServer(),
-                            codes.demands())));
+    return planner.map().withCodes(map.codes().map(codes -> codes.withSchemes(chosen)));
   }
 
   /** Returns the planned map with the next epoch, or the earlier map if nothing else differs. */

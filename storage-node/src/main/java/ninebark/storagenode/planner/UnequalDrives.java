@@ -120,7 +120,7 @@ final class UnequalDrives {
         : best;
   }
 
-  /** Takes further parity that costs no space now, because the next start would take it. */
+  /** Takes further parity that costs no space now, so that it need not be offered later. */
   private Schemes settled(Schemes chosen) {
     return afterAddition(chosen, yields.apply(chosen.longTerm()));
   }

@@ -4,10 +4,10 @@
  * code would lie. Pure: it knows neither the index nor the configuration file.
  *
  * <p>Start at {@link ninebark.storagenode.planner.StorePlanner}. {@link
- * ninebark.storagenode.planner.SchemeChoice} makes the choice: it has the codes that are tried, and
- * their order. {@code UnequalDrives} chooses for drives of different sizes, and {@code
- * DurabilityConfig} has the goal and the assumptions. {@code DeviceClasses} chooses between flash
- * and hard disks, {@code StorageClassConfig} limits the width of a code, and {@code RebuildRate}
- * has the assumed speed of a rebuild.
+ * ninebark.storagenode.planner.SchemeChoice} makes the choice: it has the limits of the search.
+ * {@code ClassPlanner} decides when a store keeps its codes. {@code UnequalDrives} chooses for
+ * drives of different sizes, and {@code DurabilityConfig} has the goal and the assumptions. {@code
+ * DeviceClasses} chooses between flash and hard disks, {@code StorageClassConfig} limits the width
+ * of a code, and {@code RebuildRate} has the assumed speed of a rebuild.
  */
 package ninebark.storagenode.planner;

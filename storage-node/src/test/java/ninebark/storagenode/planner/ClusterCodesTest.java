@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -120,7 +121,7 @@ class ClusterCodesTest {
   }
 
   @Test
-  void an_upgraded_cluster_keeps_its_codes_until_the_configuration_asks_for_a_spare_shard()
+  void an_upgraded_cluster_keeps_its_codes_until_the_owner_asks_for_a_spare_shard()
       throws ConfigException {
     var old =
         new StorePlanner(withSpare(false), StorePlanner.Kind.CLUSTER).plan(withoutGroups(3, 8));
@@ -131,8 +132,9 @@ class ClusterCodesTest {
         .isEqualTo("RS(6,3) RS(8,4)");
     assertThat(
             codes(
-                new StorePlanner(withSpare(true), StorePlanner.Kind.CONVERTED_CLUSTER)
-                    .plan(upgraded),
+                planned(
+                    new StorePlanner(withSpare(true), StorePlanner.Kind.CONVERTED_CLUSTER)
+                        .changeCodes(upgraded, Map.of(), GroupBytes.NONE, true)),
                 DEFAULT))
         .isEqualTo("RS(5,4) RS(7,5)");
   }

@@ -1,6 +1,7 @@
 package ninebark.storagenode.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -128,7 +129,7 @@ class StorePlannerTest {
   }
 
   @Test
-  void a_server_that_is_given_larger_drives_in_place_uses_them_after_a_restart()
+  void a_server_that_is_given_larger_drives_in_place_uses_them_if_the_owner_agrees()
       throws ConfigException {
     var store = new PlannedStore("2 2 2 2 2 2 2 2");
     var disks = new ArrayList<>(store.map.disks());
@@ -142,6 +143,8 @@ class StorePlannerTest {
     }
     store.map = store.map.withDisks(disks);
     store.finish(store.planner.plan(store.map));
+    assertThat(store.planner.offer(store.map).orElseThrow()).contains("would hold");
+    store.changeCodes(store.planner);
     assertThat(store.filledBytes()).isGreaterThan(0.9 * store.bestBytes());
   }
 
@@ -162,7 +165,7 @@ class StorePlannerTest {
   @Test
   void beside_a_failed_drive_neither_a_drain_nor_a_restart_lowers_the_parity_unasked()
       throws ConfigException {
-    var store = new PlannedStore("20 20 20 20 20 20 20 20");
+    var store = new PlannedStore("20 20 20 20 20 20");
     var dead = store.disksOf(0);
     store.publish(PlannedStore.planned(FailedDisks.markFailed(store.map, dead)));
     for (var disk : dead) {
@@ -173,7 +176,7 @@ class StorePlannerTest {
           PlannedStore.planned(
               store.planner.drain(store.map, List.of(disk), GroupBytes.NONE, true)));
     }
-    assertThat(store.code()).hasToString("RS(3,3)");
+    assertThat(store.code()).hasToString("RS(2,2)");
   }
 
   @Test
@@ -230,7 +233,7 @@ class StorePlannerTest {
     var slower =
         PlannedStore.config(DurabilityConfig.DEFAULT.withReplacementTime(Duration.ofDays(7)));
     assertThat(store.code().m()).isEqualTo(2);
-    store.publish(new StorePlanner(slower, StorePlanner.Kind.SERVER).plan(store.map));
+    store.changeCodes(new StorePlanner(slower, StorePlanner.Kind.SERVER));
     assertThat(store.code().m()).isEqualTo(3);
   }
 
@@ -246,5 +249,56 @@ class StorePlannerTest {
         store.planner.plan(store.map, PlannedStore.planned(Relocation.add(store.map, second))));
     assertThat(Relocation.next(store.map, _ -> true, Integer.MAX_VALUE).orElse(store.map).groups())
         .containsAll(earlier);
+  }
+
+  private static DurabilityConfig parity(int count) {
+    return DurabilityConfig.DEFAULT.withParity(Map.of("STANDARD", count));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"8 8 8 8 8 8 8", "4 4 8 8 8 12", "8 8 8 8 / 8 8 8 8 / 8 8 8 8"})
+  void other_settings_change_the_codes_only_if_the_owner_agrees_and_the_store_remembers_that(
+      String layout) throws ConfigException {
+    var store = new PlannedStore(layout);
+    var other = new StorePlanner(PlannedStore.config(parity(2)), store.planner.kind());
+    assertThat(store.planner.offer(store.map)).isEmpty();
+    assertThat(other.plan(store.map)).isSameAs(store.map);
+    assertThat(other.offer(store.map).orElseThrow()).contains("a parity of 2");
+    assertThat(
+            other.changeCodes(store.map, Map.of("STANDARD", 2), GroupBytes.NONE, false).toString())
+        .contains("--accept-less-protection");
+
+    store.changeCodes(other);
+    assertThat(List.of(store.planner.offer(store.map), other.offer(store.map)))
+        .containsOnly(Optional.empty());
+    var full =
+        new GroupBytes(
+            Map.of(store.map.groups().getLast().id(), (long) (0.9 * store.promisedBytes())));
+    assertThat(store.planner.changeCodes(store.map, Map.of(), full, true).toString())
+        .contains("add drives, or delete");
+    store.add(3, "8");
+    store.drain(store.disksOf(0));
+    assertThat(store.code().m()).as("without the setting").isEqualTo(2);
+  }
+
+  @Test
+  void a_further_drive_changes_no_code_but_leads_to_an_offer() throws ConfigException {
+    var store = new PlannedStore("8 8 8 8 8 8");
+    store.add(0, "8");
+    assertThat(store.planner.offer(store.map))
+        .contains("RS(4,3) would hold 14 % more than the present code RS(3,3)");
+    store.changeCodes(store.planner);
+    assertThat(store.code()).hasToString("RS(4,3)");
+    assertThat(store.planner.offer(store.map)).isEmpty();
+  }
+
+  @Test
+  void too_few_drives_for_a_parity_are_refused_unless_the_owner_drains_them()
+      throws ConfigException {
+    assertThatThrownBy(() -> new PlannedStore("8 8 8", parity(3)))
+        .hasMessageContaining("at most 2");
+    var store = new PlannedStore("8 8 8", parity(2));
+    store.drain(store.disksOf(0));
+    assertThat(store.code()).hasToString("RS(1,1)");
   }
 }

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.scrub.ScrubCommand;
@@ -104,7 +105,42 @@ public final class DiskCommand implements Callable<Integer> {
         Addition.class,
         result ->
             result.text()
-                + "To add them, list their folders in 'disks', and restart the server.\n");
+                + "To add them, list their folders in 'disks', and restart the server.\n"
+                + "Afterwards, 'ninebark disk codes' shows whether other codes would suit all drives better.\n");
+  }
+
+  @Command(
+      name = "codes",
+      description =
+          "Choose the erasure codes again, as a new store would. This shows the space and the nines before and after. With --yes, all data is then re-encoded in the background.")
+  int codes(
+      @Option(
+              names = "--parity",
+              paramLabel = "COUNT",
+              description =
+                  "Number of drives that may fail, or 'auto' for the cheapest codes that reach the goal of durability (default: as the server is configured, or else as last chosen).")
+          Optional<String> parity,
+      @Option(names = "--yes", description = "Do it, instead of only showing what would happen.")
+          boolean isConfirmed,
+      @Option(
+              names = "--accept-less-protection",
+              description =
+                  "Change the codes even if the store survives fewer failures afterwards.")
+          boolean acceptsLessProtection,
+      @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    var parameters = new HashMap<String, String>();
+    parity.ifPresent(count -> parameters.put(CodeEndpoints.PARITY, count));
+    if (acceptsLessProtection) {
+      parameters.put(DiskEndpoints.LESS_PROTECTION, "yes");
+    }
+    return server.print(
+        to ->
+            isConfirmed
+                ? to.command(CodeEndpoints.CHANGE, parameters)
+                : to.query(CodeEndpoints.FORECAST, parameters),
+        CodeChange.class,
+        change -> change.text(isConfirmed));
   }
 
   @Command(

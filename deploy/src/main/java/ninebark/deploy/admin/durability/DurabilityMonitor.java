@@ -281,10 +281,12 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   }
 
   private DurabilityStatus summary(LiveClaims.Snapshot now, List<LiveClaims.ClassClaim> claims) {
-    // No change of schemes helps a store on one drive, which has a finding of its own.
+    // No change of schemes helps a store on one drive, or one that misses shards. Both have
+    // findings of their own.
     var alike =
         claims.stream()
-            .filter(one -> now.indexCopies() > 0 && one.complete().nines().value() < one.goal())
+            .filter(one -> now.indexCopies() > 0 && one.missingShards() == 0)
+            .filter(one -> one.complete().nines().value() < one.goal())
             .collect(
                 Collectors.groupingBy(
                     one -> List.of(one.complete(), one.goal()),
@@ -303,7 +305,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
               advice ->
                   below.add(
                       new DurabilityStatus.Shortfall(
-                          names, one.complete().nines(), new Nines(one.goal()), advice)));
+                          names, one.nines(), new Nines(one.goal()), advice)));
     }
     var rebuildTime =
         claims.stream()
@@ -318,7 +320,8 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
             .filter(one -> one.name().equals(StorageClasses.STANDARD))
             .findFirst()
             .map(one -> figures(now, one)),
-        now.reencoding().earlierSchemes());
+        now.reencoding().earlierSchemes(),
+        Optional.empty());
   }
 
   private DurabilityStatus.Figures figures(LiveClaims.Snapshot now, LiveClaims.ClassClaim one) {
@@ -365,7 +368,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   LiveView view() throws IOException {
     findEarlierSchemes();
     var now = snapshot();
-    var claims = claims(now);
+    var claims = calculate(now).claims;
     List<LiveClaims.BucketSize> sizes = new ArrayList<>();
     for (var bucket : buckets.list()) {
       var count = index.query(new Query.CountObjects(bucket.id()));

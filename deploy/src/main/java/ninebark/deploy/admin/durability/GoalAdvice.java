@@ -34,6 +34,13 @@ record GoalAdvice(
 
   private static final String REBALANCE =
       "run 'ninebark disk rebalance start', which spreads the shards over more drives";
+
+  /** Less parity rarely reaches a goal, and each further scheme costs a placement. */
+  private static final List<Scheme> STRONG_SCHEMES =
+      SchemeChoice.CANDIDATES.stream()
+          .filter(scheme -> scheme.m() == 3 || scheme.m() == 4)
+          .toList();
+
   private static final int MAX_ADDED_DISKS = 8;
   private static final int SAMPLE_GROUPS = 8;
 
@@ -49,7 +56,7 @@ record GoalAdvice(
     if (reachesGoal(complete.loss()) && !snapshot.map().retiringDisks().isEmpty()) {
       return Optional.of("wait until all objects have moved from the data folder to the drives");
     }
-    if (reachesGoal(complete.loss())) {
+    if (claim.missingShards() > 0 || reachesGoal(complete.loss())) {
       var weakest = claim.weakestOlder();
       return Optional.of(
           claim.missingShards() == 0
@@ -143,7 +150,7 @@ record GoalAdvice(
     return Optional.of(
         snapshot.map().keepsSpare()
             ? "some data cannot survive an AZ and one more disk: add disks to the smallest AZ, or run 'ninebark disk rebalance start'"
-            : "with 'durability.survives-az-and-disk: true', data survives an AZ and one more disk; 'ninebark plan' shows the space that this takes");
+            : "with 'durability.survives-az-and-disk: true', data survives an AZ and one more disk; set it, and 'ninebark disk codes' shows the space that this takes");
   }
 
   private String waitForReencoding() {
@@ -179,7 +186,7 @@ record GoalAdvice(
           loss(grown, config, one -> sample(tree, one.scheme()).orElseGet(() -> placed(one))))) {
         return Optional.of(added > 0 ? add : REBALANCE);
       }
-      for (var scheme : SchemeChoice.STRONG) {
+      for (var scheme : STRONG_SCHEMES) {
         var other = new StripeKind(scheme, kind.deviceClass(), kind.compression());
         if (fits(scheme, grown.rebuilds())
             && sample(tree, scheme)

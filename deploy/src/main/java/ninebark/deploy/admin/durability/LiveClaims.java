@@ -158,7 +158,8 @@ final class LiveClaims {
    * @param earlier the encodings that older data of any class may still have
    * @param indexLossPerYear the probability that an object is lost with the index
    * @param keyLossPerYear the rate at which the root key is lost, and all data with it
-   * @param goal the nines that the configuration demands
+   * @param goal the nines that the configuration demands; 0 if the owner has chosen the parity
+   *     instead
    */
   record ClassClaim(
       String name,
@@ -377,7 +378,9 @@ final class LiveClaims {
                     one ->
                         risks(snapshot, one, config)
                             .keyLoss(snapshot.keyHolders, snapshot.map.activeDomains())),
-                config.goal(entry.getKey()),
+                snapshot.map.chosenParity(entry.getKey()).isPresent()
+                    ? 0
+                    : config.goal(entry.getKey()),
                 snapshot.reencoding.timeInUploadCode));
       }
     }
@@ -541,7 +544,7 @@ final class LiveClaims {
    * Counts the stripes that are lost together once: those on the same drives, and with the index
    * those between two snapshots. The stripes count as written evenly over the year.
    */
-  private static WorstBucket worst(
+  static WorstBucket worst(
       String bucket,
       long maxStripes,
       ClassClaim claim,

@@ -191,7 +191,7 @@ record LiveView(
               if (hasAzs) {
                 row.add(one.ninesWithAzLoss.map(LiveView::tenths).orElse("-"));
               }
-              row.add(tenths(one.goalNines));
+              row.add(one.goalNines > 0 ? tenths(one.goalNines) : "none");
               row.add(
                   (one.belowGoal ? "BELOW THE GOAL" : "ok")
                       + (one.missingShards == 0

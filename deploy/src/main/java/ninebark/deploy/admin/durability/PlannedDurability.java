@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongToDoubleFunction;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.erasure.durability.Nines;
@@ -26,9 +27,14 @@ import ninebark.storagenode.planner.MissingTime;
  * @param withAzLoss the same if AZs can be destroyed too; empty for a single server
  * @param goal the nines that the configuration demands
  * @param needsSecondSite true if nothing else can raise the nines with AZ loss
+ * @param lossesPerYear returns how often a store with so many stripes loses any of them
  */
 public record PlannedDurability(
-    Nines nines, Optional<Nines> withAzLoss, double goal, boolean needsSecondSite) {
+    Nines nines,
+    Optional<Nines> withAzLoss,
+    double goal,
+    boolean needsSecondSite,
+    LongToDoubleFunction lossesPerYear) {
   /**
    * The index of a single server with its mirrors, and that of a cluster, lie on so many drives.
    */
@@ -99,6 +105,11 @@ public record PlannedDurability(
             List.of());
     var claim = LiveClaims.of(snapshot, standard.classes(), config.durability()).getFirst();
     return new PlannedDurability(
-        claim.nines(), claim.ninesWithAzLoss(), claim.goal(), claim.needsSecondSite());
+        claim.nines(),
+        claim.ninesWithAzLoss(),
+        claim.goal(),
+        claim.needsSecondSite(),
+        stripes ->
+            LiveClaims.worst("", stripes, claim, snapshot, config.durability()).lossesPerYear());
   }
 }

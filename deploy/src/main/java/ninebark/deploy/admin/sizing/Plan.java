@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.DoubleStream;
@@ -75,6 +76,7 @@ public final class Plan {
     }
   }
 
+  private final Installation given;
   private final Installation store;
   private final List<Long> driveSizes;
 
@@ -105,6 +107,7 @@ public final class Plan {
    * @param driveSizes the bytes of each drive, machine by machine
    */
   Plan(Installation given, List<Long> driveSizes, NinebarkConfig config) throws ConfigException {
+    this.given = given;
     this.driveSizes = driveSizes;
     this.config =
         config.withDurability(
@@ -198,6 +201,26 @@ public final class Plan {
     } catch (ConfigException impossible) {
       return Optional.empty();
     }
+  }
+
+  /** Returns the same installation with another choice of parity; empty if that is impossible. */
+  Optional<Plan> withParity(Map<String, Integer> parity) {
+    try {
+      return Optional.of(
+          new Plan(
+              given, driveSizes, config.withDurability(config.durability().withParity(parity))));
+    } catch (ConfigException impossible) {
+      return Optional.empty();
+    }
+  }
+
+  boolean hasConfiguredScheme() {
+    return config.classes().get(StorageClasses.STANDARD).scheme().isPresent();
+  }
+
+  /** Returns the number of packs and of other stripes, each of which can be lost by itself. */
+  long stripeCount() {
+    return (long) Math.ceil(packCount() + unpackedCount());
   }
 
   public WorkCosts costs() {

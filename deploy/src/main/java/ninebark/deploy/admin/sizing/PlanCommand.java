@@ -11,15 +11,18 @@ import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import ninebark.bench.units.ByteSizeConverter;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.config.ParityOption;
 import ninebark.storagenode.ShortBody;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.units.ByteSize;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -30,12 +33,14 @@ import picocli.CommandLine.Spec;
     name = "plan",
     description = {
       "Calculate the codes, space, memory, background work and durability of a planned store.",
+      "With only the drives, it compares the space and the durability of each parity. With any option about objects or load, it checks one choice in detail.",
       "Needs no server. The times are estimates from counted requests and a model of the drives, for"
           + " objects of equal size and a store that has reached its steady state."
     },
     footer = {
       "",
       "Examples:",
+      "  ninebark plan --drives 6 --drive-size 8TB",
       "  ninebark plan --drives 8 --drive-size 20TB --objects 200M --uploads-per-day 100GB",
       "  ninebark plan --nodes 9 --azs 3 --drives 12 --drive-size 20TB --network 25 \\",
       "      --objects 2G --uploads-per-day 2TB",
@@ -46,6 +51,9 @@ import picocli.CommandLine.Spec;
 public final class PlanCommand implements Callable<Integer> {
   /** No larger cluster map was tested. */
   private static final int MAX_DRIVES = 10_000;
+
+  private static final long USUAL_OBJECT_BYTES = 1_000_000;
+  private static final long USUAL_DAILY_BYTES_PER_DRIVE = 1_000_000_000;
 
   @Spec private CommandSpec spec;
 
@@ -68,6 +76,8 @@ public final class PlanCommand implements Callable<Integer> {
 
   @Option(names = "--drive-type", paramLabel = "TYPE", description = "hdd or flash. Default: hdd.")
   private DeviceClass deviceClass = DeviceClass.HDD;
+
+  @Mixin private ParityOption parity = new ParityOption();
 
   @Option(
       names = "--nodes",
@@ -96,10 +106,10 @@ public final class PlanCommand implements Callable<Integer> {
   @Option(
       names = "--objects",
       paramLabel = "COUNT",
-      required = true,
       converter = CountConverter.class,
-      description = "Number of objects, with their old versions, such as 500k, 200M or 2G.")
-  private long objects;
+      description =
+          "Number of objects, with their old versions, such as 500k, 200M or 2G. Default: objects of about 1 MB.")
+  private Optional<Long> objects = Optional.empty();
 
   @Option(
       names = "--data",
@@ -111,10 +121,9 @@ public final class PlanCommand implements Callable<Integer> {
   @Option(
       names = "--uploads-per-day",
       paramLabel = "BYTES",
-      required = true,
       converter = ByteSizeConverter.class,
-      description = "Size of the uploads of a day, such as 100GB.")
-  private ByteSize uploads;
+      description = "Size of the uploads of a day, such as 100GB. Default: 1 GB for each drive.")
+  private Optional<ByteSize> uploads = Optional.empty();
 
   @Option(
       names = "--upload-size",
@@ -170,8 +179,14 @@ public final class PlanCommand implements Callable<Integer> {
         IntStream.range(0, store.driveCount())
             .mapToObj(drive -> driveSizes.get(drive % driveSizes.size()).bytes())
             .toList();
-    var text = new PlanText(new Plan(store, sizes, settings));
+    var plan = new Plan(store, sizes, parity.applyTo(settings));
     var out = spec.commandLine().getOut();
+    if (Stream.of(objects, data, uploads, uploadSize, downloads, deletions)
+        .allMatch(Optional::isEmpty)) {
+      out.append(new ParityTable(plan).text()).flush();
+      return CommandLine.ExitCode.OK;
+    }
+    var text = new PlanText(plan);
     out.print(text.text());
     out.flush();
     return text.warnings().isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
@@ -204,11 +219,18 @@ public final class PlanCommand implements Callable<Integer> {
     require(
         uploadSize.filter(size -> size.bytes() <= ShortBody.MAX_BYTES).isEmpty(),
         "--upload-size: expected more than 16 KiB, because smaller objects begin in the index");
-    require(objects >= 1, "--objects: expected 1 or more");
+    // Parity and reserves take about half of the drives.
+    double roughBytes =
+        data.map(size -> (double) size.bytes())
+            .orElse(0.5 * drives * nodes * (double) driveSize.bytes());
+    long objectCount = objects.orElse((long) Math.ceil(roughBytes / USUAL_OBJECT_BYTES));
+    long uploadBytes =
+        uploads.map(ByteSize::bytes).orElse(USUAL_DAILY_BYTES_PER_DRIVE * drives * nodes);
+    require(objectCount >= 1, "--objects: expected 1 or more");
     require(
-        data.filter(size -> size.bytes() < objects).isEmpty(),
+        data.filter(size -> size.bytes() < objectCount).isEmpty(),
         "--data: found fewer bytes than objects, expected a size with its unit, such as 50TB");
-    requireUnit("--uploads-per-day", uploads);
+    uploads.ifPresent(size -> requireUnit("--uploads-per-day", size));
     downloads.ifPresent(size -> requireUnit("--downloads-per-day", size));
     deletions.ifPresent(size -> requireUnit("--deletions-per-day", size));
     return new Installation(
@@ -219,11 +241,11 @@ public final class PlanCommand implements Callable<Integer> {
         deviceClass,
         network * 1e9,
         azNetwork.orElse(Double.POSITIVE_INFINITY) * 1e9,
-        objects,
+        objectCount,
         data.map(size -> OptionalLong.of(size.bytes())).orElseGet(OptionalLong::empty),
-        uploads.bytes(),
-        downloads.map(ByteSize::bytes).orElse((long) (5.0 * (double) uploads.bytes())),
-        deletions.orElse(uploads).bytes(),
+        uploadBytes,
+        downloads.map(ByteSize::bytes).orElse((long) (5.0 * (double) uploadBytes)),
+        deletions.map(ByteSize::bytes).orElse(uploadBytes),
         uploadSize.map(size -> OptionalLong.of(size.bytes())).orElseGet(OptionalLong::empty));
   }
 

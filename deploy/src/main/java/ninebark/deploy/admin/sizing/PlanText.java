@@ -65,7 +65,7 @@ public record PlanText(Plan plan) {
                     .formatted(store.nodeCount(), Amounts.count(store.azCount(), "AZ"))
                 : " in one server",
             ClusterPlan.description(plan.standard(), !store.isCluster())
-                .replace("; after", ";\n              after"),
+                .replace(", survives", ",\n              survives"),
             bytes(plan.usable().dataBytes()),
             percent(Space.ADVISED_FILL),
             plan.usable().deletedShare() > 0
@@ -81,7 +81,9 @@ public record PlanText(Plan plan) {
             bytes(plan.indexBytes()),
             plan.partitionCount() > 1
                 ? "in three copies on SSDs, as %d partitions".formatted(plan.partitionCount())
-                : "on each of three SSDs",
+                : store.isCluster()
+                    ? "on each of three SSDs"
+                    : "on each drive with a copy, ideally three SSDs",
             smallObjects(),
             time(plan.rebuildSeconds()),
             bytes(plan.rebuildBytesPerSecond()),
@@ -211,20 +213,20 @@ public record PlanText(Plan plan) {
           "Objects of at most 4 KiB stay in the index, so its SSDs must hold all data. The drives hold only its snapshots, and have less work than shown.");
     }
     var durability = plan.durability();
-    if (durability.nines().value() < durability.goal()) {
+    if (durability.nines().value() < durability.goal() && !plan.hasConfiguredScheme()) {
       warnings.add(
-          "The durability is below its goal of %s nines. More or smaller drives raise it."
+          "The durability is below its goal of %s nines. More or smaller drives raise it, and --parity accepts it."
               .formatted(digits(durability.goal())));
     }
     return warnings;
   }
 
   /** Breaks a paragraph into lines of at most 100 columns. */
-  private static String wrap(String paragraph) {
-    return paragraph.replaceAll("(.{1,100})(?: |$)", "$1\n");
+  static String wrap(String paragraph) {
+    return paragraph.replaceAll("(.{1,100})(?: (?!%)|$)", "$1\n");
   }
 
-  private static String bytes(double bytes) {
+  static String bytes(double bytes) {
     int unit = (int) Math.clamp(Math.log10(Math.max(1, bytes) * 1.0005) / 3, 0, UNITS.size() - 1);
     return digits(bytes / Math.pow(1000, unit)) + " " + UNITS.get(unit);
   }
@@ -236,7 +238,7 @@ public record PlanText(Plan plan) {
         .toPlainString();
   }
 
-  private static String percent(double share) {
+  static String percent(double share) {
     return Math.round(100 * share) + " %";
   }
 

@@ -4,13 +4,17 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ninebark.metadata.PartitionPlacement;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -81,13 +85,67 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
   /** Returns the number of drives that may fail now, counting shards, index and root key. */
   int remainingRedundancy(GroupTolerance shards) {
     return Math.min(
-        shards.remainingDrives(), limit().map(Limit::driveCount).orElse(Integer.MAX_VALUE));
+        shards.remainingDrives(),
+        Math.min(usualLimit(), limit().map(Limit::driveCount).orElse(Integer.MAX_VALUE)));
+  }
+
+  /** Returns the same number for a store in which all drives and machines work. */
+  int usualRedundancy(GroupTolerance shards) {
+    return Math.min(shards.usualDrives(), usualLimit());
+  }
+
+  /** Returns the most drives that may fail in a healthy store, whatever its codes are. */
+  int usualLimit() {
+    var ofKey = keyLimit(snapshot.map().activeDomains().folders().stream());
+    return Stream.concat(ofKey.stream(), usualIndexLimit().stream())
+        .reduce(Integer.MAX_VALUE, Math::min);
+  }
+
+  /**
+   * A single server makes as many mirrors as its codes need, but a cluster needs a majority of its
+   * replicas. A machine that has not reported yet counts as being like the others.
+   */
+  private Optional<Integer> usualIndexLimit() {
+    if (keys().shares().keySet().stream().noneMatch(this::failsWithDrive)) {
+      return Optional.empty();
+    }
+    Predicate<Replicas.Replica> isExposed =
+        one ->
+            failsWithDrive(one.name()) || report(one.name()).equals(Optional.of(ShareReport.NONE));
+    return switch (snapshot.replicas()) {
+      case Replicas.Single _ -> Optional.empty();
+      case Replicas.Reported reported ->
+          reported
+              .groups(snapshot.trouble().partitions())
+              .map(Replicas.Reported::all)
+              .filter(all -> all.stream().filter(isExposed).count() > minority(all.size()))
+              .map(all -> minority(all.size()))
+              .min(Comparator.naturalOrder());
+      case Replicas.Unavailable _ ->
+          Optional.of(minority(PartitionPlacement.replicaCount(keys().shares().size())));
+    };
+  }
+
+  private static int minority(int replicaCount) {
+    return (replicaCount - 1) / 2;
   }
 
   /** Returns the explanation if fewer disks may fail than the shards alone would allow. */
-  Optional<Finding> explanation(Collection<GroupTolerance> kinds) {
+  Optional<Finding> explanation(Map<StripeKind, GroupTolerance> kinds) {
+    int ofShards =
+        snapshot.classes().stream()
+            .filter(one -> one.refusal().isEmpty())
+            .mapToInt(
+                one ->
+                    one.kinds().stream()
+                        .map(kinds::get)
+                        .mapToInt(GroupTolerance::remainingDrives)
+                        .min()
+                        .orElseThrow())
+            .max()
+            .orElse(0);
     return limit()
-        .filter(limit -> kinds.stream().anyMatch(one -> one.remainingDrives() > limit.driveCount))
+        .filter(limit -> ofShards > limit.driveCount)
         .map(
             limit ->
                 limit.driveCount == 0 && snapshot.hasLocalDisks()
@@ -122,7 +180,8 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
                         "the newest changes of the index",
                         "no action is needed; to let more disks fail, keep the data folder on a drive of its own"));
     var key =
-        keyLimit().map(count -> new Limit(count, "the root key", "ninebark keys root backup FILE"));
+        keyLimit(neededShares().stream().flatMap(this::holders))
+            .map(count -> new Limit(count, "the root key", "ninebark keys root backup FILE"));
     return Stream.concat(key.stream(), index.stream())
         .min(Comparator.comparingInt(Limit::driveCount));
   }
@@ -182,16 +241,17 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
     return soundDisks().filter(disk -> report.holders().containsKey(incarnation(disk)));
   }
 
-  private Optional<Integer> keyLimit() {
+  private Optional<Integer> keyLimit(Stream<DiskLocation> holders) {
     return neededShares()
-        .flatMap(report -> report.dataDrive().map(drive -> keyLimit(report, drive)));
+        .flatMap(report -> report.dataDrive().map(drive -> keyLimit(report, drive, holders)));
   }
 
   /** In the worst case, the data folder fails first, and then the drives with the most shares. */
-  private int keyLimit(ShareReport report, String dataDrive) {
+  private int keyLimit(ShareReport report, String dataDrive, Stream<DiskLocation> holders) {
+    var tree = snapshot.map().domains();
     var byDrive =
-        holders(report)
-            .map(disk -> report.holders().get(incarnation(disk)))
+        holders
+            .map(disk -> report.holders().getOrDefault(incarnation(disk), tree.driveName(disk)))
             .filter(drive -> !drive.equals(dataDrive))
             .collect(Collectors.groupingBy(drive -> drive, Collectors.counting()));
     var largestFirst = byDrive.values().stream().sorted(Comparator.reverseOrder()).toList();

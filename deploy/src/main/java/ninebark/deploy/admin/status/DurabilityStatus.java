@@ -13,14 +13,16 @@ import ninebark.erasure.durability.Nines;
  * @param rebuildTime the time in which the slowest drive would be rebuilt
  * @param figures empty if STANDARD is not stored on the disks
  * @param earlierSchemes the codes that no storage class uses any more, but that hold data
+ * @param offer the reason why the owner may want other codes
  */
 public record DurabilityStatus(
     Duration rebuildTime,
     List<Shortfall> belowGoal,
     Optional<Figures> figures,
-    Set<Scheme> earlierSchemes) {
+    Set<Scheme> earlierSchemes,
+    Optional<String> offer) {
   static final DurabilityStatus OK =
-      new DurabilityStatus(Duration.ZERO, List.of(), Optional.empty(), Set.of());
+      new DurabilityStatus(Duration.ZERO, List.of(), Optional.empty(), Set.of(), Optional.empty());
 
   /**
    * The nines of the storage class STANDARD, for its data as it is stored now.
@@ -37,4 +39,8 @@ public record DurabilityStatus(
    * Storage classes that are below their goal even if no shard is missing, and the cheapest way up.
    */
   public record Shortfall(String classes, Nines nines, Nines goal, String advice) {}
+
+  public DurabilityStatus withOffer(Optional<String> text) {
+    return new DurabilityStatus(rebuildTime, belowGoal, figures, earlierSchemes, text);
+  }
 }

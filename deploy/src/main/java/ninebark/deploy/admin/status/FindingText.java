@@ -369,6 +369,10 @@ enum FindingText {
       Level.OK,
       "the store's time is catching up with a downtime or a jump of the clock, so locks end and data expires up to {2 h} late",
       "no action is needed if the clock is right; 'ninebark node clock confirm' ends the delay at once"),
+  OTHER_CODES(
+      Level.OK,
+      "{RS(4,3) would hold 14 % more than the present code RS(3,3)}",
+      "'ninebark disk codes' shows the space and the nines before and after, and changes the codes if you agree"),
   BELOW_GOAL(
       Level.OK,
       "the durability of {STANDARD} is {9.4} nines, below the goal of {11.0}",

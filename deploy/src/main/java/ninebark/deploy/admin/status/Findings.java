@@ -96,7 +96,7 @@ final class Findings {
     all.migrating();
     kinds.values().forEach(all::redundancy);
     all.found.addAll(snapshot.dataFolders().gaps());
-    snapshot.dataFolders().explanation(kinds.values()).ifPresent(all.found::add);
+    snapshot.dataFolders().explanation(kinds).ifPresent(all.found::add);
     snapshot.dataFolders().manualRecovery(kinds.values()).ifPresent(all.found::add);
     if (!snapshot.hasLocalDisks()) {
       all.azFailures();
@@ -582,8 +582,9 @@ final class Findings {
           withoutRepair()
               .orElse(
                   "wait: missing shards are repaired automatically, or return with their disks");
-      if (left < one.usualDrives()) {
-        report(FindingText.LESS_REDUNDANCY, classes, left, one.usualDrives(), remedy);
+      int usual = snapshot.dataFolders().usualRedundancy(one);
+      if (left < usual) {
+        report(FindingText.LESS_REDUNDANCY, classes, left, usual, remedy);
       } else {
         report(FindingText.FEWER_SHARDS, classes, Amounts.count(missing, "shard"), remedy);
       }
@@ -695,6 +696,11 @@ final class Findings {
   }
 
   private void durability() {
+    snapshot
+        .trouble()
+        .durability()
+        .offer()
+        .ifPresent(text -> report(FindingText.OTHER_CODES, text));
     for (var one : snapshot.trouble().durability().belowGoal()) {
       report(FindingText.BELOW_GOAL, one.classes(), one.nines(), one.goal(), one.advice());
     }

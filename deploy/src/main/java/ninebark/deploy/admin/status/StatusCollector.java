@@ -450,6 +450,11 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         : reasons;
   }
 
+  /** Returns the most drives that may fail in a healthy store, because of its index and keys. */
+  public int usualDriveLimit() {
+    return snapshot().dataFolders().usualLimit();
+  }
+
   /** Returns the reason why the index or the keys cannot do without a disk yet. */
   public Optional<String> obstacleToRelease(DiskId disk) {
     return snapshot().dataFolders().obstacleToRelease(disk);

@@ -58,7 +58,7 @@ final class StatusReport {
             ? new Table(
                 "storage classes",
                 "scheme",
-                "the code survives",
+                "survives when healthy",
                 "drives that may fail now",
                 "uploads")
             : new Table(

@@ -71,7 +71,8 @@ public record StatusView(
    * @param remainingRedundancy physical drives that may fail now before an object becomes
    *     unreadable
    * @param parityShards the disks that the code alone survives when all groups are complete
-   * @param usualRedundancy the physical drives that it then survives; absent before release 0.3.0
+   * @param usualRedundancy the physical drives that shards, index and keys then survive; absent
+   *     before release 0.3.0
    */
   record Tolerance(
       int groups,
@@ -257,7 +258,11 @@ public record StatusView(
             .min()
             .orElseThrow();
     var map = snapshot.map();
-    var survived = FaultTolerance.of(map.groups(usual.kind()), map.domains());
+    var survived =
+        FaultTolerance.of(
+                one.kinds().stream().flatMap(kind -> map.groups(kind).stream()).toList(),
+                map.domains())
+            .limitedTo(snapshot.dataFolders().usualLimit());
     return new Tolerance(
         groups.groupCount(),
         groups.completeCount(),
@@ -265,7 +270,7 @@ public record StatusView(
         remaining,
         groups.kind().scheme().m(),
         groups.acceptsWrites(),
-        Optional.of(usual.usualDrives()));
+        Optional.of(snapshot.dataFolders().usualRedundancy(usual)));
   }
 
   private static Index index(StatusSnapshot snapshot) {

@@ -124,6 +124,12 @@ public record NinebarkConfig(
     if (classes.get("STANDARD").archive().isPresent()) {
       throw new IllegalArgumentException("classes.STANDARD.archive: found delays, expected null");
     }
+    for (var name : durability.parity().keySet()) {
+      if (!classes.containsKey(name)) {
+        throw new IllegalArgumentException(
+            "durability.parity: found '%s', expected the name of a storage class".formatted(name));
+      }
+    }
     if (metadataCacheBytes.filter(bytes -> bytes < 2 << 20).isPresent()) {
       throw new IllegalArgumentException(
           "metadata-cache-bytes: found "

@@ -132,14 +132,8 @@ public record MinioVariables(
               "MINIO_REGION_NAME"),
           sets("gateway.base-domains", MinioVariables::list, "MINIO_DOMAIN"),
           used("its host is added to `gateway.base-domains`", "MINIO_SERVER_URL"),
-          sets(
-              "classes.STANDARD.survives-disks-count",
-              MinioVariables::parity,
-              "MINIO_STORAGE_CLASS_STANDARD"),
-          sets(
-              "classes.REDUCED_REDUNDANCY.survives-disks-count",
-              MinioVariables::parity,
-              "MINIO_STORAGE_CLASS_RRS"),
+          parity("STANDARD", "MINIO_STORAGE_CLASS_STANDARD"),
+          parity("REDUCED_REDUNDANCY", "MINIO_STORAGE_CLASS_RRS"),
           sets(
               "classes.STANDARD.compression",
               text -> text.matches("(?i)" + ON) ? "zstd" : null,
@@ -264,9 +258,11 @@ public record MinioVariables(
     return text.startsWith(":") ? "0.0.0.0" + text : text;
   }
 
-  /** Returns the number of parity shards of {@code EC:2}, which is that of disks that may fail. */
-  private static String parity(String text) {
-    return text.startsWith("EC:") ? text.substring(3) : text;
+  /**
+   * Returns the row of a variable whose value, such as {@code EC:2}, is a number of parity shards.
+   */
+  private static Row parity(String storageClass, String name) {
+    return sets("durability.parity." + storageClass, text -> text.replaceFirst("^EC:", ""), name);
   }
 
   /**
@@ -325,6 +321,9 @@ public record MinioVariables(
   }
 
   private static Effect effect(String name, String value) {
+    if (name.startsWith("MINIO_STORAGE_CLASS_") && value.equals("EC:0")) {
+      return new Effect.Ignored("all data has parity, even on a single drive");
+    }
     var effect = ROWS.stream().filter(each -> each.matches(name)).findFirst().orElseThrow().effect;
     return effect instanceof Effect.Holds(var values, _, var otherwise)
             && !values.matcher(value).matches()

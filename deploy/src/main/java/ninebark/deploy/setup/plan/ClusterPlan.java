@@ -11,6 +11,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.TopologyConfig;
 import ninebark.erasure.Scheme;
@@ -120,9 +121,7 @@ public final class ClusterPlan {
     return map.withGroups(map.groups())
         .withDisks(map.disks().stream().map(disk -> disk.onNode(node, az)).toList())
         .withCodes(
-            Optional.of(
-                new ChosenCodes(
-                    chosen, false, false, map.codes().map(ChosenCodes::demands).orElse(""))));
+            Optional.of(map.codes().orElse(ChosenCodes.NONE).ofCluster(false).withSchemes(chosen)));
   }
 
   /** Returns the configuration as {@link ClassPlanner#attainable} limits it. */
@@ -160,12 +159,14 @@ public final class ClusterPlan {
    * Returns sentences on what the storage classes survive, one for classes that are alike.
    *
    * @param hasLocalDisks true for a single server, whose nodes and AZs are only names
+   * @param driveLimit the most failed drives that the index and the keys survive
    * @param durability returns a sentence on the nines of a class, if they can be calculated
    */
   public static List<String> sentences(
       ClusterMap map,
       StorageClasses classes,
       boolean hasLocalDisks,
+      int driveLimit,
       Function<String, Optional<String>> durability) {
     var sentences = new ArrayList<String>();
     var refused = new ArrayList<String>();
@@ -189,7 +190,9 @@ public final class ClusterPlan {
         (kinds, names) -> {
           sentences.add(String.join(", ", names) + ":");
           sentences.add(
-              "  " + description(map, kinds.getFirst(), kinds.getLast().scheme(), hasLocalDisks));
+              "  "
+                  + description(
+                      map, kinds.getFirst(), kinds.getLast().scheme(), hasLocalDisks, driveLimit));
           durability.apply(names.getFirst()).ifPresent(nines -> sentences.add("  " + nines));
         });
     if (!remote.isEmpty()) {
@@ -227,31 +230,43 @@ public final class ClusterPlan {
   public static String description(Standard standard, boolean hasLocalDisks) {
     var longTerm = standard.classes.longTermKinds().get(StorageClasses.STANDARD).scheme();
     return description(
-        standard.map, standard.classes.kind(StorageClasses.STANDARD), longTerm, hasLocalDisks);
+        standard.map,
+        standard.classes.kind(StorageClasses.STANDARD),
+        longTerm,
+        hasLocalDisks,
+        Integer.MAX_VALUE);
   }
 
+  /** A store survives only what both of its codes survive, so the sentence has one answer. */
   private static String description(
-      ClusterMap map, StripeKind upload, Scheme longTerm, boolean hasLocalDisks) {
+      ClusterMap map, StripeKind upload, Scheme longTerm, boolean hasLocalDisks, int driveLimit) {
     var later = new StripeKind(longTerm, upload.deviceClass(), upload.compression());
     int driveCount =
         map.domains().with(DeviceClasses.disksOf(map, upload.deviceClass())).drives().size();
     var among = hasLocalDisks ? " of " + driveCount : " on " + driveCount + " drives";
-    return "%s%s%s%s%s."
-        .formatted(
-            upload.deviceClass().map(label -> "On " + label + ": ").orElse(""),
-            tolerance(map, upload, hasLocalDisks),
-            driveCount == 1 ? "" : among,
-            later.equals(upload) ? "" : "; after a day " + tolerance(map, later, hasLocalDisks),
-            upload.compression().isPresent() ? "; data is compressed" : "");
-  }
-
-  private static String tolerance(ClusterMap map, StripeKind kind, boolean hasLocalDisks) {
+    var on = upload.deviceClass().map(label -> "On " + label + ": ").orElse("");
+    var compressed = upload.compression().isPresent() ? "; data is compressed." : ".";
     if (map.activeDomains().drives().size() == 1) {
-      return kind.scheme() + " survives " + Amounts.count(kind.scheme().m(), "damaged shard");
+      return on
+          + Stream.of(upload.scheme(), longTerm)
+              .distinct()
+              .map(scheme -> scheme + " survives " + Amounts.count(scheme.m(), "damaged shard"))
+              .collect(Collectors.joining("; after a day "))
+          + compressed;
     }
-    var survived = FaultTolerance.of(map.groups(kind), map.domains());
-    return kind.scheme()
-        + " "
-        + (hasLocalDisks ? survived.descriptionOfDrives() : survived.description());
+    var ofShards =
+        FaultTolerance.of(
+            Stream.of(upload, later).flatMap(kind -> map.groups(kind).stream()).toList(),
+            map.domains());
+    var survived = ofShards.limitedTo(driveLimit);
+    return on
+        + upload.scheme()
+        + (later.equals(upload) ? " " : ", after a day " + longTerm + ", ")
+        + (hasLocalDisks ? survived.descriptionOfDrives() : survived.description())
+        + among
+        + (survived.drives() < ofShards.drives()
+            ? "; 'ninebark status' says how to raise that"
+            : "")
+        + compressed;
   }
 }

@@ -3,6 +3,8 @@ package ninebark.deploy.admin.durability;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -13,6 +15,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
+import ninebark.erasure.Scheme;
 import ninebark.metadata.AllBuckets;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.state.FailureStatistics;
@@ -42,19 +45,56 @@ class LargeDrivesTest {
 
   private static ClusterMap drives(int count, DeviceClass kind, int terabytes)
       throws ConfigException {
-    var disks =
-        IntStream.range(0, count)
-            .mapToObj(
-                i ->
-                    new DiskLocation(
-                            new DiskId(new UUID(0, i)),
-                            "node-" + i % 4,
-                            "node-" + i % 4,
-                            "az-" + i % 4,
-                            1)
-                        .withDrive(new Drive("", "", "/dev/d" + i, "", kind, terabytes * TB)))
-            .toList();
-    return ClusterPlan.first(new UUID(0, 1), disks, CONFIG);
+    return ClusterPlan.first(new UUID(0, 1), disks(count, kind, terabytes), CONFIG);
+  }
+
+  private static List<DiskLocation> disks(int count, DeviceClass kind, int terabytes) {
+    return IntStream.range(0, count)
+        .mapToObj(
+            i ->
+                new DiskLocation(
+                        new DiskId(new UUID(0, i)),
+                        "node-" + i % 4,
+                        "node-" + i % 4,
+                        "az-" + i % 4,
+                        1)
+                    .withDrive(new Drive("", "", "/dev/d" + i, "", kind, terabytes * TB)))
+        .toList();
+  }
+
+  private static String cell(int count, DeviceClass kind, int terabytes) throws ConfigException {
+    var store = ClusterPlan.standard(disks(count, kind, terabytes), CONFIG, false);
+    var upload = store.classes().kind("STANDARD").scheme();
+    var code = store.classes().longTermKinds().get("STANDARD").scheme();
+    return "%s%s, %d %%, %s%s"
+        .formatted(
+            upload.equals(code) ? "" : upload + ", ",
+            code,
+            (int) Math.rint(100.0 * code.k() / code.n()),
+            PlannedDurability.ofFullDrives(store, CONFIG).nines(),
+            upload.equals(Scheme.rs(6, 2)) ? " †" : "");
+  }
+
+  @Test
+  void the_table_of_codes_on_the_page_on_disks_is_current() throws Exception {
+    var rows = new StringBuilder();
+    for (int count : List.of(2, 3, 4, 5, 6, 7, 8, 10, 12, 14)) {
+      rows.append(
+          "| %d | %s | %s | %s |\n"
+              .formatted(
+                  count,
+                  cell(count, DeviceClass.FLASH, 2),
+                  cell(count, DeviceClass.HDD, 8),
+                  cell(count, DeviceClass.HDD, 16)));
+    }
+    var page = Path.of("docs/operations/DISKS.md");
+    if (System.getProperty("ninebark.reference", "").equals("write")) {
+      Files.writeString(
+          page, Files.readString(page).replaceFirst("(?s)\\| 2 \\| RS.*?\n\n", rows + "\n"));
+    }
+    assertThat(Files.readString(page).contains(rows))
+        .as("DISKS.md lacks these rows; renew it with -Dninebark.reference=write:%n%s", rows)
+        .isTrue();
   }
 
   private long shardCount;
@@ -102,18 +142,17 @@ class LargeDrivesTest {
   @Test
   void eight_full_drives_of_16_tb_have_eleven_nines_and_the_view_shows_why() throws Exception {
     var map = drives(8, DeviceClass.HDD, 16);
-    assertThat(filled(map, 100).view().text(false)).contains("16 TB at 60 MB/s (assumed)");
-    // The model gave 25 MB/s beside clients, and 52 without.
-    for (int rate : List.of(25, 52, 120)) {
-      measure(rate);
-      assertThat(filled(map, 100).view().classes()).allMatch(one -> one.nines() >= 11);
-    }
+    assertThat(filled(map, 100).view().text(false)).contains("16 TB at 150 MB/s (assumed)");
+    measure(52);
+    assertThat(filled(map, 100).status().belowGoal()).as("a slow rebuild").isNotEmpty();
+    measure(120);
+    assertThat(filled(map, 100).view().classes()).allMatch(one -> one.nines() >= 11);
     assertThat(filled(map, 100).status().belowGoal()).isEmpty();
     assertThat(filled(map, 100).view().text(false))
         .contains(
             "Now, a failed drive takes about 37.1 h to rebuild: 16 TB at 120 MB/s (measured)",
             "first day, RS(5,3)",
-            "other days, RS(4,4)",
+            "other days, RS(5,3)",
             "15 min + 24 h + 37.1 h = 61.3 h");
   }
 
@@ -124,7 +163,7 @@ class LargeDrivesTest {
         "5 | HDD | 16 | RS(2,3)",
         "8 | FLASH | 16 | RS(5,3)",
         "8 | HDD | 8 | RS(5,3)",
-        "8 | HDD | 16 | RS(5,3), then RS(4,4)",
+        "8 | HDD | 16 | RS(5,3)",
         "12 | HDD | 16 | RS(6,3), then RS(8,4)",
         "16 | FLASH | 4 | RS(6,2), then RS(10,4)",
         "16 | HDD | 30 | RS(6,3), then RS(10,4)"
@@ -157,7 +196,7 @@ class LargeDrivesTest {
     durability = durability.withReplacementTime(Duration.ofDays(7));
     assertThat(advice(filled(map, 50))).contains("replace a failed one within 24 h");
     measure(10);
-    assertThat(advice(filled(map, 50))).startsWith("set the scheme of the class to RS(4,4)");
+    assertThat(advice(filled(map, 50))).startsWith("set the scheme of the class to RS(3,3)");
     assertThat(advice(filled(map, 100))).as("no room for more parity").startsWith("add ");
   }
 
@@ -168,7 +207,7 @@ class LargeDrivesTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
-      value = {"8 | HDD | 16 | RS(4,4)", "12 | FLASH | 2 | RS(8,3)", "14 | HDD | 16 | RS(10,4)"})
+      value = {"8 | HDD | 16 | RS(5,3)", "12 | FLASH | 2 | RS(9,3)", "14 | HDD | 16 | RS(10,4)"})
   void archives_are_compressed_and_get_the_cheapest_scheme_with_eleven_nines(
       int count, DeviceClass kind, int terabytes, String scheme) throws Exception {
     var map = drives(count, kind, terabytes);
@@ -182,13 +221,13 @@ class LargeDrivesTest {
 
   @Test
   void late_reencoding_and_unpacked_data_lower_the_nines() throws Exception {
-    var map = drives(8, DeviceClass.HDD, 20);
+    var map = drives(12, DeviceClass.HDD, 20);
     double onTime = nines(map);
     timeInUploadCode = Duration.ofDays(100);
     double late = nines(map);
     assertThat(late).isLessThan(onTime - 1);
-    assertThat(filled(map, 80).view().text(false)).contains("first 100 days, RS(5,3)");
-    shardCount = 8 * 200_000_000L;
+    assertThat(filled(map, 80).view().text(false)).contains("first 100 days, RS(6,3)");
+    shardCount = 12 * 200_000_000L;
     assertThat(nines(map)).isLessThan(late - 2);
     assertThat(filled(map, 80).status().rebuildTime()).isGreaterThan(Duration.ofDays(36));
   }

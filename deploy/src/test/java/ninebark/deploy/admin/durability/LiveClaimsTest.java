@@ -50,7 +50,12 @@ class LiveClaimsTest {
   /** With the detection and the shortest rebuild, a shard is missing for six hours. */
   private static final DurabilityConfig CONFIG =
       new DurabilityConfig(
-          1.6, Duration.ofHours(6).minusMinutes(16), Map.of("STANDARD", 9.0), Optional.empty(), 10);
+          1.6,
+          Duration.ofHours(6).minusMinutes(16),
+          Map.of("STANDARD", 9.0),
+          Map.of(),
+          Optional.empty(),
+          10);
 
   private static final FailureStatistics NOTHING = FailureStatistics.none(Instant.EPOCH);
 

@@ -73,10 +73,8 @@ class SimulatedStoresTest {
   private NinebarkConfig config = NinebarkConfig.DEFAULT;
   private double corruption = 1e-4;
 
-  /** The low goal keeps the usual codes at these failure rates. */
   private void configure(int afr) throws Exception {
-    var text =
-        "repair: {grace: 5 d}\ndurability: {assumed-afr-percent: %d, replacement-time: 0 s, goal-nines: {STANDARD: 0.0001}}";
+    var text = "repair: {grace: 5 d}\ndurability: {assumed-afr-percent: %d, replacement-time: 0 s}";
     config = ConfigFile.read(Files.writeString(folder.resolve("config"), text.formatted(afr)));
   }
 
@@ -105,7 +103,10 @@ class SimulatedStoresTest {
 
   private ClusterPlan.Standard store(String layout, boolean isOld) throws Exception {
     var disks = disks(layout);
-    var placed = ClusterPlan.standard(isOld ? apart(disks) : disks, config, layout.contains(" "));
+    // The failure rates of these tests would lead to unusual codes.
+    var placed =
+        ClusterPlan.standard(
+            isOld ? apart(disks) : disks, NinebarkConfig.DEFAULT, layout.contains(" "));
     return new ClusterPlan.Standard(placed.map().withDisks(disks), placed.classes());
   }
 
@@ -266,16 +267,18 @@ class SimulatedStoresTest {
 
   @ParameterizedTest
   @CsvSource({
-    "1, 2, 100",
-    "1, 4, 300",
-    "1, 8, 400",
-    "1, 16, 400",
-    "3, 1, 400",
-    "3, 2, 500",
-    "4, 4, 400"
+    "1, 2, 100, 'RS(1,1)'",
+    "1, 4, 300, 'RS(2,2)'",
+    "1, 8, 400, 'RS(5,3)'",
+    "1, 16, 400, 'RS(10,4)'",
+    "3, 1, 400, 'RS(1,2)'",
+    "3, 2, 500, 'RS(3,3)'",
+    "4, 4, 400, 'RS(10,4)'"
   })
-  void the_plan_agrees_with_the_simulation(int nodes, int drives, int afr) throws Exception {
+  void the_plan_agrees_with_the_simulation(int nodes, int drives, int afr, String code)
+      throws Exception {
     configure(afr);
+    config = ConfigFile.override(config, Map.of("classes.STANDARD.scheme", code), "the test");
     var plan =
         new Plan(
             new Installation(

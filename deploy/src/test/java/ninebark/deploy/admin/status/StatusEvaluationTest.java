@@ -1003,7 +1003,8 @@ class StatusEvaluationTest {
                         Optional.of(
                             new DurabilityStatus.Figures(
                                 13.29, 8.47, Optional.of("only a second site"), Optional.empty())),
-                        Set.of()));
+                        Set.of(),
+                        Optional.empty()));
     assertThat(StatusReport.of(StatusView.of("", evaluated(), Links.NONE, Optional.empty())))
         .startsWith("OK")
         .contains(

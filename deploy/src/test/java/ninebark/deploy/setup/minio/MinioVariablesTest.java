@@ -48,7 +48,7 @@ class MinioVariablesTest {
     assertThat(config.listen().toString()).contains("0.0.0.0").contains(":9100");
     assertThat(config.gateway().limits().region()).isEqualTo("eu-1");
     assertThat(config.gateway().baseDomains()).containsExactly("s3.example.org", "s3.lan");
-    assertThat(standard.survivesDisksCount()).isEqualTo(Optional.of(3));
+    assertThat(config.durability().parity()).isEqualTo(Map.of("STANDARD", 3));
     assertThat(standard.compression()).isPresent();
     assertThat(config.admin()).isEqualTo(NinebarkConfig.DEFAULT.admin());
   }
@@ -57,7 +57,7 @@ class MinioVariablesTest {
   void a_wrong_value_stops_the_start() throws Exception {
     var wrong = MinioVariables.read(Map.of("MINIO_STORAGE_CLASS_STANDARD", "EC:two"));
     assertThatThrownBy(() -> wrong.configure(NinebarkConfig.DEFAULT))
-        .hasMessageContaining("survives-disks-count: found 'two'");
+        .hasMessageContaining("parity.STANDARD: found 'two'");
   }
 
   @Test
@@ -187,5 +187,16 @@ class MinioVariablesTest {
     assertThat(MinioVariables.read(environment).folders()).isEqualTo(List.of("/mnt/d1", "/mnt/d2"));
     assertThatThrownBy(() -> keys(Map.of("MINIO_ROOT_USER_FILE", folder + "/missing")))
         .hasMessageContaining("MINIO_ROOT_USER_FILE: cannot read");
+  }
+
+  @Test
+  void reduced_redundancy_has_a_parity_of_its_own_and_no_parity_is_answered_with_a_warning()
+      throws Exception {
+    var variables =
+        MinioVariables.read(
+            Map.of("MINIO_STORAGE_CLASS_STANDARD", "EC:0", "MINIO_STORAGE_CLASS_RRS", "EC:1"));
+    assertThat(variables.configure(NinebarkConfig.DEFAULT).durability().parity())
+        .isEqualTo(Map.of("REDUCED_REDUNDANCY", 1));
+    assertThat(variables.warnings()).singleElement().asString().contains("all data has parity");
   }
 }

@@ -105,7 +105,7 @@ class ClusterPlanTest {
       var grown = Relocation.add(map, disks.subList(0, step.getKey()));
       map =
           new StorePlanner(config.planner(), StorePlanner.Kind.SERVER)
-              .plan(((Relocation.Result.Planned) grown).map());
+              .plan(map, ((Relocation.Result.Planned) grown).map());
       assertThat(ClusterPlan.classes(map, config).longTermKinds().get("STANDARD"))
           .hasToString(step.getValue());
     }
@@ -120,10 +120,14 @@ class ClusterPlanTest {
         .extracting(group -> group.scheme())
         .contains(Scheme.rs(6, 2), Scheme.rs(10, 4));
     var codes =
-        "  RS(6,2) survives any 2 drives, or 1 node, or 1 AZ on 16 drives; after a day RS(10,4) survives any 4 drives, or 1 node, or 1 AZ";
+        "  RS(6,2), after a day RS(10,4), survives any 2 drives, or 1 node, or 1 AZ on 16 drives";
     assertThat(
             ClusterPlan.sentences(
-                map, ClusterPlan.classes(map, config), false, _ -> Optional.empty()))
+                map,
+                ClusterPlan.classes(map, config),
+                false,
+                Integer.MAX_VALUE,
+                _ -> Optional.empty()))
         .containsExactly(
             "STANDARD, REDUCED_REDUNDANCY, INTELLIGENT_TIERING, STANDARD_IA, ONEZONE_IA, GLACIER_IR:",
             codes + ".",
@@ -162,7 +166,9 @@ class ClusterPlanTest {
         };
     var classes = new StorageClasses(ClusterPlan.classes(map, config).configured(), tiers);
 
-    assertThat(ClusterPlan.sentences(map, classes, false, _ -> Optional.of("Many nines.")))
+    assertThat(
+            ClusterPlan.sentences(
+                map, classes, false, Integer.MAX_VALUE, _ -> Optional.of("Many nines.")))
         .startsWith(
             "STANDARD, REDUCED_REDUNDANCY, INTELLIGENT_TIERING, STANDARD_IA, ONEZONE_IA, REMOVED:")
         .endsWith(

@@ -1,0 +1,115 @@
+package ninebark.deploy.admin.disk;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import ninebark.deploy.setup.plan.Planning;
+import ninebark.gateway.services.admin.AdminAction;
+import ninebark.gateway.services.admin.AdminEndpoint;
+import ninebark.gateway.services.admin.AdminEndpoint.Request;
+import ninebark.gateway.services.admin.AdminEndpoint.Response;
+import ninebark.metadata.CurrentClusterMap;
+import ninebark.storagenode.ChosenCodes;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.planner.GroupBytes;
+import ninebark.storagenode.planner.StorageClassConfig;
+
+/**
+ * The admin endpoints by which an owner changes the codes of a store: {@code GET /codes/forecast}
+ * returns the {@link CodeChange}, and {@code POST /codes/change} makes it. Threads: safe.
+ */
+public final class CodeEndpoints {
+  static final String FORECAST = "/codes/forecast";
+  static final String CHANGE = "/codes/change";
+  static final String PARITY = "parity";
+  private static final String BY_GOAL = "auto";
+
+  private final CurrentClusterMap map;
+  private final Planning planning;
+
+  /** The last offer, with the parts of the map on which it depends. */
+  private record Offer(
+      Optional<ChosenCodes> codes, List<DiskLocation> disks, Optional<String> text) {}
+
+  private volatile Offer last = new Offer(Optional.empty(), List.of(), Optional.empty());
+
+  public CodeEndpoints(CurrentClusterMap map, Planning planning) {
+    this.map = map;
+    this.planning = planning;
+  }
+
+  public Map<String, AdminEndpoint> endpoints() {
+    return Map.of(
+        FORECAST, AdminEndpoint.walk(AdminAction.GET_STATUS, request -> respond(request, false)),
+        CHANGE, AdminEndpoint.post(AdminAction.MANAGE_DISKS, request -> respond(request, true)));
+  }
+
+  /**
+   * Says why the owner may want other codes. They are searched only after disks or codes have
+   * changed.
+   */
+  public Optional<String> offer() {
+    var now = map.get();
+    if (isChanging(now)) {
+      return Optional.empty();
+    }
+    var known = last;
+    if (!known.codes.equals(now.codes()) || !known.disks.equals(now.disks())) {
+      try {
+        known = new Offer(now.codes(), now.disks(), planning.planner().offer(now));
+      } catch (ConfigException unusable) {
+        known = new Offer(now.codes(), now.disks(), Optional.of(Failures.describe(unusable)));
+      }
+      last = known;
+    }
+    return known.text;
+  }
+
+  private static boolean isChanging(ClusterMap now) {
+    return !now.failed().isEmpty() || !now.draining().isEmpty();
+  }
+
+  private Response respond(Request request, boolean applies) throws IOException {
+    var parity = request.parameter(PARITY);
+    if (!parity.orElse(BY_GOAL).matches(BY_GOAL + "|[1-8]")) {
+      return Response.error(400, "--parity: expected a number from 1 to 8, or " + BY_GOAL);
+    }
+    if (applies && !planning.index().upgrade().isFinished()) {
+      return Response.error(
+          409,
+          "the previous release would choose its own codes again, so run 'ninebark upgrade finish' first");
+    }
+    boolean acceptsLess = !applies || request.parameter(DiskEndpoints.LESS_PROTECTION).isPresent();
+    var stored = planning.stored();
+    Function<ClusterMap, Relocation.Result> plan = one -> plan(one, parity, stored, acceptsLess);
+    var now = map.refresh();
+    return switch (applies ? map.change(plan) : plan.apply(now)) {
+      case Relocation.Result.Refused(var reason) -> Response.error(409, reason);
+      case Relocation.Result.Planned(var next) ->
+          Response.json(CodeChange.of(planning, now, next, stored));
+    };
+  }
+
+  private Relocation.Result plan(
+      ClusterMap now, Optional<String> parity, GroupBytes stored, boolean acceptsLess) {
+    if (isChanging(now)) {
+      return new Relocation.Result.Refused(
+          "the codes can change when all failed and draining disks are replaced or removed; see 'ninebark disk list'");
+    }
+    var planner = planning.planner();
+    var parities = new HashMap<>(planner.wantedParities(now));
+    if (parity.equals(Optional.of(BY_GOAL))) {
+      parities.clear();
+    } else {
+      parity.ifPresent(count -> parities.put(StorageClassConfig.STANDARD, Integer.valueOf(count)));
+    }
+    return planner.changeCodes(now, parities, stored, acceptsLess);
+  }
+}
