@@ -1,13 +1,9 @@
 package ninebark.deploy.membership;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -25,7 +21,7 @@ import ninebark.storagenode.wire.StorageNodes;
  */
 public final class LinkSurvey {
   /** The request at a {@link MemberPort}. */
-  static final String REQUEST = "links";
+  public static final String REQUEST = "links";
 
   private static final Duration TIMEOUT = Duration.ofMillis(1500);
 
@@ -78,23 +74,9 @@ public final class LinkSurvey {
   }
 
   private List<Links.Link> askOthers() {
-    var requests =
-        sample(Machine::holdsKeys)
-            .filter(one -> !one.equals(file.get().self()))
-            .<Callable<Links>>map(one -> () -> ask(one))
+    return new MemberSurvey(file)
+        .ask(sample(Machine::holdsKeys).toList(), REQUEST, TIMEOUT, Links.class).values().stream()
+            .flatMap(links -> links.all().stream())
             .toList();
-    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      return threads.invokeAll(requests, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).stream()
-          .filter(reply -> reply.state() == Future.State.SUCCESS)
-          .flatMap(reply -> reply.resultNow().all().stream())
-          .toList();
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      return List.of();
-    }
-  }
-
-  private Links ask(Machine member) throws IOException {
-    return MemberClient.OVER_NETWORK.ask(member, file.get().keys(), REQUEST, TIMEOUT, Links.class);
   }
 }

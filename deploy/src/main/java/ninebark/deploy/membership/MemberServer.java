@@ -6,12 +6,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.status.Links;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.gateway.services.admin.AdminJson;
@@ -48,7 +49,7 @@ public final class MemberServer implements AutoCloseable {
   private volatile Optional<MembershipFile> file = Optional.empty();
   private volatile Optional<Admission> admission = Optional.empty();
   private volatile Runnable onSurvey = () -> {};
-  private volatile Supplier<Links> links = () -> Links.NONE;
+  private final Map<String, Function<String, Record>> topics = new ConcurrentHashMap<>();
 
   /** A token, and the machine that honours it. */
   public record Token(JoinToken token, Machine inviter, Instant expiry, Set<ProcessRole> roles) {}
@@ -115,9 +116,12 @@ public final class MemberServer implements AutoCloseable {
     }
   }
 
-  /** Begins to answer the {@link LinkSurvey} of other members. */
-  public void reportLinks(Supplier<Links> own) {
-    links = own;
+  /**
+   * Begins to answer the questions on one topic of a {@link MemberSurvey}. Only key holders may
+   * ask.
+   */
+  public void answer(String topic, Function<String, Record> answers) {
+    topics.put(topic, answers);
   }
 
   /** Sets the action that follows each question of a {@link ListSurvey}. */
@@ -236,10 +240,13 @@ public final class MemberServer implements AutoCloseable {
 
     @Override
     public String respond(String key, Optional<Credential> credential, String request) {
-      if (request.equals(LinkSurvey.REQUEST) && isMember(key)) {
-        return AdminJson.write(links.get());
-      }
+      var topic = request.lines().findFirst().orElse("");
       try {
+        if (topics.containsKey(topic)
+            && isMember(key)
+            && member.get().machines().withKey(key).filter(Machine::holdsKeys).isPresent()) {
+          return AdminJson.write(topics.get(topic).apply(request.substring(topic.length())));
+        }
         return AdminJson.write(
             credential.isPresent() ? admit(credential.get(), key, request) : greet(key, request));
       } catch (IOException unavailable) {

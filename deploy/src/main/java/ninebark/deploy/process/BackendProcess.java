@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import ninebark.deploy.membership.Admission;
+import ninebark.deploy.membership.MemberSurvey;
 import ninebark.deploy.membership.VoterUpkeep;
 import ninebark.deploy.setup.config.AvailableMemory;
 import ninebark.deploy.setup.config.HostPort;
@@ -17,6 +18,7 @@ import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.gateway.access.identities.RootKeyUpdates;
 import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.services.admin.AdminServer;
+import ninebark.lifecycle.garbage.GarbageUsers;
 import ninebark.scrubber.scrub.IndexScrub;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -57,8 +59,11 @@ public final class BackendProcess implements ServerProcess {
       resources.add(
           IndexScrub.start(
               backend.get().replica().orElseThrow(), config.scrub(), inputs.clock(), meters));
-      ReplicaSnapshots.start(
-          inputs, backend.get(), place.folder(), new DataCipher(keys.get().versions()));
+      var snapshots =
+          ReplicaSnapshots.start(
+              inputs, backend.get(), place.folder(), new DataCipher(keys.get().versions()));
+      MemberSurvey.answerWith(
+          place.memberServer(), new GarbageUsers(Optional.of(snapshots), Optional.empty()));
     } else {
       backend = Optional.empty();
       disks = MemberBackend.serveDisks(inputs, place.member(), memory);

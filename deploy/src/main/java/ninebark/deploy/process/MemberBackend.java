@@ -99,7 +99,7 @@ final class MemberBackend implements StoreBackend {
     nodes =
         resources.add(member.identity().connect(Set.of(), resources.activity(), inputs.meters()));
     links = new LinkSurvey(member.file(), nodes);
-    place.memberServer().reportLinks(links::own);
+    place.memberServer().answer(LinkSurvey.REQUEST, _ -> links.own());
     member.file().onList(_ -> Thread.startVirtualThread(this::connectNodes));
     mirrors =
         ownDisks

@@ -55,7 +55,7 @@ final class ReplicaSnapshots {
   }
 
   /** Starts taking snapshots; the caller closes the resources. */
-  static void start(
+  static IndexSnapshots start(
       Store.Inputs inputs, MemberBackend backend, DataFolder data, DataCipher cipher) {
     var config = inputs.config();
     var resources = inputs.resources();
@@ -77,8 +77,8 @@ final class ReplicaSnapshots {
                 StripeStore.ClientServices.NONE,
                 meters));
     var random = new SecureRandom();
-    resources
-        .add(
+    var snapshots =
+        resources.add(
             new IndexSnapshots(
                 data.indexCopy(),
                 copies.new Partition(copies.replica),
@@ -91,8 +91,9 @@ final class ReplicaSnapshots {
                 data.cluster(),
                 config.snapshots(),
                 clock,
-                meters))
-        .start();
+                meters));
+    snapshots.start();
+    return snapshots;
   }
 
   /**

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.membership.Machine;
+import ninebark.deploy.membership.MemberSurvey;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.Profile;
 import ninebark.deploy.setup.credentials.RootCredentials;
@@ -127,6 +128,7 @@ public final class Store implements ServerProcess {
     }
     admin = new StoreAdmin(inputs, data, workers, s3);
 
+    MemberSurvey.answerWith(data.memberServer, workers.garbageUsers);
     workers.start();
     s3.start(workers.isBackgroundLeader);
     admin.start();

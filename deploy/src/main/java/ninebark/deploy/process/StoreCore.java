@@ -5,8 +5,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import ninebark.deploy.membership.MemberSurvey;
 import ninebark.gateway.access.Accounts;
 import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.lifecycle.garbage.GarbageSurvey;
 import ninebark.lifecycle.tier.Tiers;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
@@ -59,7 +61,8 @@ public record StoreCore(
       Path indexCopy,
       Optional<Path> legacyJournal,
       IndexInspector inspector,
-      Consumer<ClusterMap> onMap) {}
+      Consumer<ClusterMap> onMap,
+      GarbageSurvey.Peers peers) {}
 
   static StoreCore of(StoreData data) throws IOException {
     return new StoreCore(
@@ -82,7 +85,12 @@ public record StoreCore(
             data.folder.indexCopy(),
             Optional.of(data.folder.legacyJournal()),
             new DataFolderScrub(data),
-            map -> data.cluster().ifPresent(cluster -> cluster.follow(map))));
+            map -> data.cluster().ifPresent(cluster -> cluster.follow(map)),
+            data.member()
+                .map(member -> new MemberSurvey(member.file()))
+                .<GarbageSurvey.Peers>map(
+                    survey -> question -> survey.askGarbageUsers(data.index, question))
+                .orElse(GarbageSurvey.Peers.NONE)));
   }
 
   public RestoreHold hold() {

@@ -19,6 +19,8 @@ import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.access.AccessRecorder;
 import ninebark.lifecycle.garbage.GarbageCollector;
+import ninebark.lifecycle.garbage.GarbageSurvey;
+import ninebark.lifecycle.garbage.GarbageUsers;
 import ninebark.lifecycle.garbage.NearlyFullDisks;
 import ninebark.lifecycle.garbage.SnapshotHold;
 import ninebark.lifecycle.pack.CompactionProgress;
@@ -70,6 +72,7 @@ final class StoreWorkers {
   final StripeRebalancer stripeRebalancer;
   final StripeStore stripes;
   final GarbageCollector garbageCollector;
+  final GarbageUsers garbageUsers;
   final TransitionWorker transitions;
   final DocumentRules rules;
   final LifecycleWorker lifecycle;
@@ -100,17 +103,11 @@ final class StoreWorkers {
     snapshots =
         host.replica().map(present -> resources.add(snapshots(present), host.indexFolder()));
     var compaction = new CompactionProgress();
+    garbageUsers = new GarbageUsers(snapshots, Optional.of(clientReads(runningReads)));
+    var survey = new GarbageSurvey(core.index(), garbageUsers, host.peers());
     var nearlyFull =
-        snapshots
-            .filter(_ -> !host.isInCluster())
-            .map(
-                present ->
-                    new NearlyFullDisks(
-                        this::diskStates,
-                        core.index(),
-                        present,
-                        clientReads(runningReads),
-                        compaction));
+        new NearlyFullDisks(
+            this::diskStates, core.index(), survey, garbageUsers, isBackgroundLeader, compaction);
     stripes = clientStripes(nearlyFull);
     stripeRebalancer = resources.add(stripeRebalancer());
     transitions = transitions();
@@ -126,10 +123,7 @@ final class StoreWorkers {
                 clock,
                 config.lifecycle(),
                 meters));
-    garbageCollector =
-        resources.add(
-            garbageCollector(
-                nearlyFull.isPresent() ? nearlyFull.get() : GarbageCollector.EarlyErasure.NONE));
+    garbageCollector = resources.add(garbageCollector(survey, nearlyFull));
 
     rules = new DocumentRules(core.index(), config.tiering());
     lifecycle =
@@ -192,7 +186,7 @@ final class StoreWorkers {
         isBackgroundLeader);
   }
 
-  private StripeStore clientStripes(Optional<NearlyFullDisks> nearlyFull) throws IOException {
+  private StripeStore clientStripes(NearlyFullDisks nearlyFull) throws IOException {
     var cache =
         resources.add(new StripeCache(config.stripes().cache(), host.isInCluster(), meters));
     long packMemoryBytes = AvailableMemory.packMemoryBytes(config);
@@ -200,7 +194,7 @@ final class StoreWorkers {
         new StripeStore.ClientServices(
             Optional.of(cache),
             Optional.of(core.tiers()),
-            () -> nearlyFull.filter(NearlyFullDisks::isReclaiming).isPresent(),
+            nearlyFull::isReclaiming,
             () -> packMemoryBytes,
             Optional.of(new NodePacks(core.tasks(), core.map(), core.disks()::disk)));
     return resources.add(
@@ -327,13 +321,14 @@ final class StoreWorkers {
         meters);
   }
 
-  private GarbageCollector garbageCollector(GarbageCollector.EarlyErasure early) {
+  private GarbageCollector garbageCollector(
+      GarbageSurvey survey, GarbageCollector.EarlyErasure early) {
     return new GarbageCollector(
         core.index(),
         stripes,
         new SnapshotHold(
             core.index(),
-            snapshots,
+            survey,
             clock,
             config.snapshots().interval(),
             config.garbageCollection().grace(),
@@ -345,8 +340,8 @@ final class StoreWorkers {
         meters);
   }
 
-  private static NearlyFullDisks.ClientReads clientReads(Supplier<RunningReads> reads) {
-    return new NearlyFullDisks.ClientReads() {
+  private static GarbageUsers.ClientReads clientReads(Supplier<RunningReads> reads) {
+    return new GarbageUsers.ClientReads() {
       @Override
       public boolean anyUndecidedSince(long nanos) {
         return reads.get().anyUndecidedSince(nanos);

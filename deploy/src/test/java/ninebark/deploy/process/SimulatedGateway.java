@@ -51,6 +51,7 @@ import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.minio.MinioApi;
 import ninebark.gateway.services.minio.StoreReport;
+import ninebark.lifecycle.garbage.GarbageSurvey;
 import ninebark.lifecycle.tier.Tiers;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
@@ -249,7 +250,8 @@ public final class SimulatedGateway {
             Path.of(""),
             Optional.empty(),
             () -> new IndexInspector.Inspection(0, List.of()),
-            _ -> {}));
+            _ -> {},
+            _ -> new GarbageSurvey.Answers(List.of(), false)));
   }
 
   private RunningReads runningReads() {

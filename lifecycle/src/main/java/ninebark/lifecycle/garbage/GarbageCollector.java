@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -86,7 +87,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
           }
 
           @Override
-          public Unused unused() {
+          public Unused unused(Index partition) {
             return new Unused(0, _ -> true);
           }
         };
@@ -94,8 +95,13 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
     /** Returns true while disks are nearly full, and what was erased so far does not suffice. */
     boolean isNeeded();
 
-    /** Returns the garbage that may be erased now. */
-    Unused unused() throws IOException;
+    /** Works towards the release of further garbage, and returns true while that work goes on. */
+    default boolean prepare() throws IOException {
+      return false;
+    }
+
+    /** Returns the garbage of a partition that may be erased now. */
+    Unused unused(Index partition) throws IOException;
 
     /**
      * Notes that garbage was erased, early or after its grace time.
@@ -111,6 +117,9 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
 
     /** Returns the time of the index's clock from which on garbage is kept. */
     long sinceMillis() throws IOException;
+
+    /** Called in each pass that had to keep garbage. */
+    default void requestEnd() throws IOException {}
   }
 
   /**
@@ -135,7 +144,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
           new Pass("unfinished renames", this::finishTransfers),
           new Pass("garbage collection", this::eraseGarbage),
           new Pass("garbage collection", () -> isIdle() ? 0 : deleteCompletedUploads()),
-          new Pass("garbage collection", this::deleteTombstones),
+          new Pass("garbage collection", () -> isIdle() ? 0 : deleteTombstones()),
           new Pass("GC watermark", this::raiseGcWatermarkUnlessIdle));
   private final Pass earlyPass = new Pass("garbage collection", this::eraseEarly);
 
@@ -194,28 +203,45 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
    */
   public void start(BooleanSupplier isBackgroundLeader) {
     this.isBackgroundLeader = isBackgroundLeader;
-    loop.start();
+    loop.start(index.activity());
   }
 
   private Duration interval() {
     return SPACE_INTERVAL.compareTo(config.interval()) < 0 ? SPACE_INTERVAL : config.interval();
   }
 
-  private Duration runPasses() throws InterruptedException {
+  private Duration runPasses() throws IOException, InterruptedException {
     if (isBackgroundLeader.getAsBoolean()) {
-      if (System.nanoTime() - dueNanos >= 0) {
+      boolean isResting = index.activity().isResting();
+      boolean hasFailed = false;
+      if (isResting || System.nanoTime() - dueNanos >= 0) {
         for (var pass : passes) {
-          pass.attempt();
+          hasFailed |= !pass.attempt();
         }
         dueNanos = System.nanoTime() + config.interval().toNanos();
       }
-      earlyPass.attempt();
+      if (!earlyPass.attempt() || hasFailed) {
+        loop.dueIn(config.interval());
+      } else if (isResting) {
+        wakeAfterGraceTime();
+      }
     } else {
       dueSince = Optional.empty();
       passes.forEach(pass -> pass.rounds.clearFailure());
       earlyPass.rounds.clearFailure();
     }
     return interval();
+  }
+
+  /** Plans a round for the time at which the oldest garbage is due. */
+  private void wakeAfterGraceTime() throws IOException {
+    for (var partition : index.partitions()) {
+      for (var oldest : partition.query(new Query.ListGarbage(Long.MAX_VALUE, 1))) {
+        long ageMillis = Math.max(0, clock.millis() - oldest.id().sinceMillis());
+        loop.dueIn(
+            Collections.max(List.of(config.interval(), config.grace().minusMillis(ageMillis - 1))));
+      }
+    }
   }
 
   private interface Erasure {
@@ -231,10 +257,9 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
           erasure);
     }
 
-    void attempt() throws InterruptedException {
-      if (!Thread.currentThread().isInterrupted()) {
-        var _ = rounds.attempt(this::erase);
-      }
+    /** Returns false if the pass has failed. */
+    boolean attempt() throws InterruptedException {
+      return !Thread.currentThread().isInterrupted() && rounds.attempt(this::erase);
     }
 
     private void erase() throws IOException {
@@ -270,6 +295,9 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
       noteDue();
     } else {
       dueSince = Optional.empty();
+    }
+    if (isHeld) {
+      hold.requestEnd();
     }
     return erased;
   }
@@ -330,7 +358,10 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
     long erased = 0;
     Optional<GarbageId> after = Optional.empty();
     while (!Thread.currentThread().isInterrupted() && early.isNeeded()) {
-      var unused = early.unused();
+      if (early.prepare()) {
+        loop.wake();
+      }
+      var unused = early.unused(partition);
       List<Garbage> rows =
           partition.query(new Query.ListGarbage(after, unused.beforeMillis, EARLY_BATCH_COUNT));
       if (rows.isEmpty()) {
@@ -421,14 +452,16 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Returns true if the index has had no command since the last housekeeping, whose own commands
-   * would keep the drives of the index awake. A failed upload leaves orphans without any command,
-   * so housekeeping is still due once in each orphan age.
+   * Returns true if the process rests, or the index has had no command since the last housekeeping,
+   * whose own commands would keep the drives of the index awake. A failed upload leaves orphans
+   * without any command, so in a store that is used, housekeeping is still due once in each orphan
+   * age.
    */
   private boolean isIdle() throws IOException {
-    return Duration.between(lastHousekeeping, clock.instant()).abs().compareTo(config.orphanAge())
-            < 0
-        && index.query(new Query.ReadClock()).millis() == quietMillis;
+    return index.activity().isResting()
+        || (Duration.between(lastHousekeeping, clock.instant()).abs().compareTo(config.orphanAge())
+                < 0
+            && index.query(new Query.ReadClock()).millis() == quietMillis);
   }
 
   private long raiseGcWatermarkUnlessIdle() throws IOException {

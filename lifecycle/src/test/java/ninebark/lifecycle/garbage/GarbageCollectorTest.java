@@ -94,7 +94,7 @@ class GarbageCollectorTest {
             }
 
             @Override
-            public GarbageCollector.Unused unused() {
+            public GarbageCollector.Unused unused(Index partition) {
               return new GarbageCollector.Unused(
                   unusedBefore.toEpochMilli(),
                   garbage ->
@@ -148,7 +148,10 @@ class GarbageCollectorTest {
     hold =
         new SnapshotHold(
             index,
-            Optional.empty(),
+            new GarbageSurvey(
+                index,
+                new GarbageUsers(Optional.empty(), Optional.empty()),
+                GarbageSurvey.Peers.NONE),
             clock,
             Duration.ofMinutes(10),
             Duration.ofMinutes(15),

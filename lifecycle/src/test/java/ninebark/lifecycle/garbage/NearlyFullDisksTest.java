@@ -44,7 +44,7 @@ class NearlyFullDisksTest {
       Waiting.await(() -> !progress.isSearchDue());
     }
     // Only the choice of garbage uses snapshots and running reads.
-    var disks = new NearlyFullDisks(() -> List.of(FULL), index, null, null, progress);
+    var disks = new NearlyFullDisks(() -> List.of(FULL), index, null, null, () -> true, progress);
 
     disks.noteErasure(CAPACITY / 200);
     assertThat(disks.isReclaiming()).isFalse();

@@ -20,8 +20,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Content;
@@ -151,17 +153,19 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   /** Time from which on a requested snapshot may begin. */
   private long earliestNanos;
 
-  private volatile boolean isRequested;
-  private volatile Optional<Instant> newest = Optional.empty();
-  private volatile Optional<Coverage> coverage = Optional.empty();
+  /** The {@link System#nanoTime} after which a snapshot of each partition should begin. */
+  private volatile Optional<Long> requestedNanos = Optional.empty();
 
-  /**
-   * The changes that the newest snapshot contains, or would contain if the disks were not full.
-   *
-   * @param clockMillis all changes before this time of the index's clock are in the snapshot
-   * @param beganNanos the moment when they were visible to all readers, by {@link System#nanoTime}
-   */
-  public record Coverage(long clockMillis, long beganNanos) {}
+  /** When the last attempt began, by partition. Used by the worker only. */
+  private final Map<Long, Long> attemptedNanos = new HashMap<>();
+
+  /** When the newest snapshot began, or was found to be still current, by partition. */
+  private final Map<Long, Long> takenNanos = new ConcurrentHashMap<>();
+
+  private volatile Optional<Instant> newest = Optional.empty();
+
+  /** True while the worker rests because the newest snapshot lacks nothing. */
+  private volatile boolean isRestingCurrent;
 
   /**
    * Destination of the snapshots.
@@ -228,17 +232,26 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(index.activity());
   }
 
-  /** Requests a snapshot before the next one is due. Threads: any. */
-  public void request() {
-    isRequested = true;
+  /**
+   * Requests, for each partition that this process leads, a snapshot that begins after this {@link
+   * System#nanoTime}. Threads: any.
+   */
+  public void requestAfter(long nanos) {
+    requestedNanos = Optional.of(nanos);
+    loop.wake();
   }
 
-  /** Returns what the newest snapshot contains; empty if this process has stored none. */
-  public Optional<Coverage> coverage() {
-    return coverage;
+  /**
+   * Returns the numbers of the partitions whose snapshots have all changes from before this {@link
+   * System#nanoTime}, or would have them if the disks were not full. Threads: any.
+   */
+  public Set<Long> takenAfter(long nanos) {
+    return takenNanos.keySet().stream()
+        .filter(number -> takenNanos.get(number) - nanos > 0)
+        .collect(Collectors.toSet());
   }
 
   /**
@@ -279,12 +292,14 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   }
 
   private double newestSeconds() {
-    return newest.map(takenAt -> (double) takenAt.getEpochSecond()).orElse(Double.NaN);
+    return newest
+        .map(takenAt -> (double) (isRestingCurrent ? clock.instant() : takenAt).getEpochSecond())
+        .orElse(Double.NaN);
   }
 
   private Duration run() throws IOException {
-    takeOfOthers();
     long now = System.nanoTime();
+    isRestingCurrent = false;
     if (!isNewestKnown) {
       isNewestKnown = true;
       dueNanos.put(0L, now + atMostInterval(FIRST_DELAY).toNanos());
@@ -293,54 +308,75 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       if (newest.isEmpty()) {
         dueNanos.put(0L, now + atMostInterval(NEW_STORE_DELAY).toNanos());
       }
-    } else if (now - dueNanos.get(0L) >= 0 || (isRequested && now - earliestNanos >= 0)) {
-      if (!source.isLeader()) {
-        dueAt = Optional.empty();
-        return pollInterval();
-      }
-      dueAt = dueAt.or(() -> Optional.of(clock.instant()));
-      // Garbage is kept until the newest snapshot no longer references it. So a new leader does not
-      // wait for its own interval, and a failure is retried soon.
-      boolean isFirst = newest.isEmpty();
-      isRequested = false;
-      try {
-        takeAndPlan(
-            source, now + (isFirst ? atMostInterval(FIRST_DELAY) : config.interval()).toNanos());
-      } finally {
-        // Requested snapshots take half of the time at most.
-        long end = System.nanoTime();
-        earliestNanos = end + end - now;
-        LOG.debug("the snapshot took {} ms", (end - now) / 1_000_000);
-      }
     }
+    // A partition stores no snapshot before the one that was split from it.
+    for (var other : source.others()) {
+      takeIfDue(other, now);
+    }
+    takeIfDue(source, now);
     return pollInterval();
   }
 
-  /** Stores a snapshot, and sets the time of the next one: this time, or soon after a failure. */
-  private void takeAndPlan(Source partition, long nextNanos) throws IOException {
+  /**
+   * Garbage is kept until the newest snapshot no longer references it. So neither a new leader nor
+   * a new partition waits for an interval of its own, and a failure is retried soon.
+   */
+  private void takeIfDue(Source partition, long now) throws IOException {
     long number = numberOf(partition);
+    boolean isRequested =
+        requestedNanos
+            .filter(nanos -> attemptedNanos.getOrDefault(number, nanos) - nanos <= 0)
+            .isPresent();
+    long leftNanos =
+        Math.min(
+            dueNanos.getOrDefault(number, now) - now,
+            isRequested ? earliestNanos - now : Long.MAX_VALUE);
+    if (leftNanos > 0) {
+      if (number == 0 && !isRequested && index.activity().isResting() && isCurrent()) {
+        isRestingCurrent = true;
+      } else {
+        loop.dueIn(Duration.ofNanos(leftNanos));
+      }
+    } else if (partition.isLeader()) {
+      takeAndPlan(partition);
+      loop.wake();
+    } else if (number == 0) {
+      dueAt = Optional.empty();
+    }
+  }
+
+  /** Stores a snapshot, and sets the time of the next one. */
+  private void takeAndPlan(Source partition) throws IOException {
+    long number = numberOf(partition);
+    var pause = number == 0 && newest.isEmpty() ? atMostInterval(FIRST_DELAY) : config.interval();
+    long began = System.nanoTime();
+    attemptedNanos.put(number, began);
     try {
       if (number != 0) {
         var _ = take(partition);
       } else {
+        dueAt = dueAt.or(() -> Optional.of(clock.instant()));
         takeIfChanged();
         dueAt = Optional.empty();
       }
-      dueNanos.put(number, nextNanos);
+      dueNanos.put(number, began + pause.toNanos());
+      // A leader that was deposed may have copied old rows.
+      if (partition.isLeader()) {
+        takenNanos.put(number, began);
+      }
     } catch (IOException | RuntimeException failure) {
+      if (failure instanceof DiskFullException) {
+        // Otherwise deleted data would wait for a snapshot, and the snapshot for the space that the
+        // deleted data occupies.
+        takenNanos.put(number, began);
+      }
       // The pause counts from the end of the attempt, which may take long.
       dueNanos.put(number, System.nanoTime() + atMostInterval(FIRST_DELAY).toNanos());
       throw failure;
-    }
-  }
-
-  /** Stores snapshots of the other partitions that are due, as one is that was just created. */
-  private void takeOfOthers() throws IOException {
-    for (var other : source.others()) {
-      long now = System.nanoTime();
-      if (other.isLeader() && now - dueNanos.getOrDefault(numberOf(other), now) >= 0) {
-        takeAndPlan(other, now + config.interval().toNanos());
-      }
+    } finally {
+      // Requested snapshots take half of the time at most.
+      long end = System.nanoTime();
+      earliestNanos = end + end - began;
     }
   }
 
@@ -360,34 +396,28 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
    * index has shrunk, further snapshots displace the large ones, even if nothing changes.
    */
   void takeIfChanged() throws IOException {
-    var covered = new Coverage(index.query(new Query.ReadClock()).millis(), System.nanoTime());
     var now = clock.instant();
-    if (unchangedCount.isPresent()
-        && unchangedCount.equals(source.changeCount())
-        && !source.hasShrunkFrom(largestBytes)) {
+    // A linearizable query waits until the replica has applied all that is committed.
+    var _ = index.query(new Query.ReadClock());
+    if (isCurrent()) {
       newest = Optional.of(now);
-      coverage = Optional.of(covered);
       taken.increment();
     } else {
       var _ = take();
     }
   }
 
+  private boolean isCurrent() throws IOException {
+    return unchangedCount.isPresent()
+        && unchangedCount.equals(source.changeCount())
+        && !source.hasShrunkFrom(largestBytes);
+  }
+
   /** Stores a snapshot of the root partition. The oldest snapshots make room for it. */
   public Snapshot take() throws IOException {
-    long coveredMillis = index.query(new Query.ReadClock()).millis();
-    long beganNanos = System.nanoTime();
-    try {
-      var snapshot = take(source);
-      newest = Optional.of(snapshot.takenAt());
-      coverage = Optional.of(new Coverage(coveredMillis, beganNanos));
-      return snapshot;
-    } catch (DiskFullException full) {
-      // Otherwise deleted data would wait for a snapshot, and the snapshot for the space that the
-      // deleted data occupies.
-      coverage = Optional.of(new Coverage(coveredMillis, beganNanos));
-      throw full;
-    }
+    var snapshot = take(source);
+    newest = Optional.of(snapshot.takenAt());
+    return snapshot;
   }
 
   private Snapshot take(Source from) throws IOException {

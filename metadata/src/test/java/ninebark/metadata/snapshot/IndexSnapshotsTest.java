@@ -271,16 +271,36 @@ class IndexSnapshotsTest {
   @ValueSource(booleans = {true, false})
   void a_leader_stores_a_snapshot_that_is_due_within_seconds(boolean wasLeader) throws Exception {
     isLeader = wasLeader;
+    long began = System.nanoTime();
     try (var snapshots = snapshots()) {
       snapshots.start();
       if (!wasLeader) {
         // The worker asks for its role when the first snapshot of a new store is due.
         Waiting.await(() -> roleQueries.get() > 0);
-        assertThat(snapshots.coverage()).isEmpty();
+        assertThat(snapshots.takenAfter(began)).isEmpty();
         isLeader = true;
       }
       // Less than the minute after which a snapshot is retried.
-      Waiting.await(Duration.ofSeconds(40), () -> snapshots.coverage().isPresent());
+      Waiting.await(Duration.ofSeconds(40), () -> snapshots.takenAfter(began).contains(0L));
+    }
+  }
+
+  @Test
+  void a_request_is_answered_without_a_new_snapshot_while_the_newest_is_current() throws Exception {
+    var replica = new LinkedTables();
+    replica.add(0, 0);
+    try (var snapshots = snapshotsOf(replica)) {
+      snapshots.takeIfChanged();
+      long stored = stripes.count;
+      long began = System.nanoTime();
+      snapshots.requestAfter(began);
+      assertThat(snapshots.takenAfter(began)).isEmpty();
+
+      snapshots.start();
+
+      Waiting.await(() -> snapshots.takenAfter(began).contains(0L));
+      assertThat(stripes.count).isEqualTo(stored);
+      assertThat(snapshots.takenAfter(System.nanoTime())).isEmpty();
     }
   }
 
@@ -444,8 +464,6 @@ class IndexSnapshotsTest {
     snapshots.takeIfChanged();
     assertThat(stripes.count).isEqualTo(stored);
     assertThat(readBytes()).isEqualTo(size * 1_000);
-    assertThat(snapshots.coverage().orElseThrow().clockMillis())
-        .isEqualTo(index.query(new Query.ReadClock()).millis());
 
     replica.add(99, 99);
     snapshots.takeIfChanged();

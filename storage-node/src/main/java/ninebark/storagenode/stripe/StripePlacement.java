@@ -131,9 +131,13 @@ final class StripePlacement {
         .isPresent();
   }
 
-  /** Returns true if waiting for space is better than leaving out the shard of a full disk. */
+  /**
+   * Returns true if waiting for space is better than leaving out the shard of a full disk. In a
+   * cluster, one full machine must not delay the uploads that the others can take.
+   */
   boolean prefersWaiting() {
-    return pack.isPresent() || (!spaceDeadline.left().isZero() && store.isReclaiming());
+    return pack.isPresent()
+        || (!store.disks.areRemote() && !spaceDeadline.left().isZero() && store.isReclaiming());
   }
 
   private Optional<Plan> plan(Predicate<DiskId> isUsable) {
