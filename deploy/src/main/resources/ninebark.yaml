@@ -190,7 +190,7 @@ repair:
   network-fault-percent: 10
   # Repairs at the same time, for every twelve drives of the store. More are faster and take more memory.
   repairs-at-once: 4
-  # Percentage of the time that repairs may run while clients are busy, unless they are urgent.
+  # Percentage of the time that repairs may run while clients are busy, if a stripe lacks only one shard.
   busy-share-percent: 50
 # Reading all data again to find corruption.
 scrub:

@@ -12,6 +12,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.storagenode.BlockChecksums;
+import ninebark.storagenode.CachedShard;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
@@ -52,6 +53,7 @@ public final class MemoryDisk implements ShardDisk {
   private final CallListener listener;
   private final Map<ShardKey, Held> records = new ConcurrentSkipListMap<>();
   public volatile DiskState state = DiskState.UP;
+  boolean hasPageCache;
   private volatile UUID incarnation = DiskLocation.UNKNOWN_INCARNATION;
   public final AtomicLong readBytes = new AtomicLong();
   public final AtomicLong listedCount = new AtomicLong();
@@ -155,6 +157,19 @@ public final class MemoryDisk implements ShardDisk {
       throw new ShardDamagedException(key + " is damaged");
     }
     MemorySegment.copy(record.now, offset, into, ValueLayout.JAVA_BYTE, 0, (int) into.byteSize());
+  }
+
+  /** Offers every other shard, with any damage that it has. */
+  @Override
+  public Optional<CachedShard> cached(ShardKey key) {
+    return Optional.ofNullable(records.get(key))
+        .filter(_ -> hasPageCache && key.hashCode() % 2 == 0)
+        .map(
+            record ->
+                (offset, into) -> {
+                  into.copyFrom(MemorySegment.ofArray(record.now).asSlice(offset, into.byteSize()));
+                  return true;
+                });
   }
 
   @Override

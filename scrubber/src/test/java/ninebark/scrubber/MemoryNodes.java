@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import ninebark.erasure.Codec;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
@@ -62,6 +63,11 @@ public final class MemoryNodes implements DiskTasks {
   /** Sees each partial sum on its way, and may change it. */
   public volatile Consumer<MemorySegment> onPartialSum = _ -> {};
 
+  /** The disks and the codec of the cluster, unless a test replaces them before their use. */
+  Map<DiskId, ? extends ShardDisk> disks;
+
+  Codec codec;
+
   private final Map<DiskId, DiskLocation> locations = new LinkedHashMap<>();
   private final Map<String, TaskRunner> runners = new HashMap<>();
 
@@ -69,6 +75,8 @@ public final class MemoryNodes implements DiskTasks {
   public MemoryNodes(Scheme scheme, int nodeCount, int drivesPerNode, Random random) {
     int driveCount = nodeCount * drivesPerNode;
     cluster = new MemoryCluster(scheme, driveCount, 0, random);
+    disks = cluster.disks;
+    codec = cluster.codec(scheme);
     for (var disk : cluster.disks.keySet()) {
       int number = locations.size() % nodeCount;
       var node = "node-" + number;
@@ -78,8 +86,8 @@ public final class MemoryNodes implements DiskTasks {
           node,
           _ ->
               new TaskRunner(
-                  id -> cluster.disk(id).filter(_ -> node(id).equals(node)),
-                  cluster::codec,
+                  id -> Optional.<ShardDisk>of(disks.get(id)).filter(_ -> node(id).equals(node)),
+                  _ -> codec,
                   ParallelTasks.ALONE));
     }
     var topology = List.copyOf(locations.values());
@@ -96,7 +104,7 @@ public final class MemoryNodes implements DiskTasks {
 
   /** Returns a disk as the leader has it: any use of the bytes of a shard fails the test. */
   public Optional<ShardDisk> ofLeader(DiskId id) {
-    var disk = cluster.disks.get(id);
+    ShardDisk disk = disks.get(id);
     InvocationHandler handler =
         (_, method, arguments) -> {
           assertThat(method.getName()).isNotIn("read", "append", "checksums");
@@ -115,7 +123,7 @@ public final class MemoryNodes implements DiskTasks {
             (ShardDisk)
                 Proxy.newProxyInstance(
                     ShardDisk.class.getClassLoader(), new Class<?>[] {ShardDisk.class}, handler))
-        .filter(_ -> disk.state != DiskState.OFFLINE);
+        .filter(_ -> disk.state() != DiskState.OFFLINE);
   }
 
   @Override
@@ -126,6 +134,11 @@ public final class MemoryNodes implements DiskTasks {
     var reply = RESULTS.encode(result);
     messageBytes.add(HEADER_BYTES + request.length + reply.length);
     return task.resultType().cast(RESULTS.decode(reply));
+  }
+
+  @Override
+  public boolean runOnNodes() {
+    return true;
   }
 
   private <R extends DiskTask.Result> R serve(DiskId disk, DiskTask<R> task, MemorySegment output)

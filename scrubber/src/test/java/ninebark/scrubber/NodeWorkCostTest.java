@@ -96,10 +96,18 @@ class NodeWorkCostTest {
       @Override
       public <R extends DiskTask.Result> R run(
           DiskId disk, DiskTask<R> task, Set<DiskId> waitingFor) throws IOException {
-        if (kind.isInstance(task) && left.decrementAndGet() < 0) {
+        int count = task instanceof DiskTask.Rebuild(var shards) ? shards.size() : 1;
+        if (kind.isInstance(task)
+            ? left.addAndGet(-count) < 0
+            : task instanceof DiskTask.Reconstruct) {
           throw new IOException("the leader is cut off");
         }
         return tasks.run(disk, task, waitingFor);
+      }
+
+      @Override
+      public boolean runOnNodes() {
+        return tasks.runOnNodes();
       }
     };
   }
@@ -227,9 +235,14 @@ class NodeWorkCostTest {
   private record Rebuild(Duration time, int writtenDriveCount) {}
 
   /** Lets a leader repair until the condition holds. */
-  private void lead(
-      MemoryNodes nodes, DiskTasks tasks, CurrentClusterMap map, BooleanSupplier isDone)
+  static void lead(
+      MemoryNodes nodes,
+      DiskTasks tasks,
+      CurrentClusterMap map,
+      int repairsAtOnce,
+      BooleanSupplier isDone)
       throws Exception {
+    var clock = InstantSource.system();
     Function<StripeKey, StripeReferenceState> referenced = _ -> StripeReferenceState.REFERENCED;
     try (var repair =
             new Repairer(
@@ -239,7 +252,8 @@ class NodeWorkCostTest {
                 referenced,
                 () -> false,
                 // A whole node is gone, which must not look like a fault of the network.
-                new RepairConfig(Duration.ZERO, 100, 4, 50, RepairConfig.DEFAULT.internal()),
+                new RepairConfig(
+                    Duration.ZERO, 100, repairsAtOnce, 50, RepairConfig.DEFAULT.internal()),
                 clock,
                 new SimpleMeterRegistry());
         var verifier =
@@ -299,14 +313,12 @@ class NodeWorkCostTest {
         };
     var left = new AtomicInteger(lostCount / 2);
     lead(
-        nodes,
-        untilLeaseIsLost(nodes, DiskTask.Reconstruct.class, left),
-        map,
-        () -> left.get() < 0);
+        nodes, untilLeaseIsLost(nodes, DiskTask.Rebuild.class, left), map, 4, () -> left.get() < 0);
     lead(
         nodes,
         nodes,
         map,
+        4,
         () -> map.get().groups().stream().allMatch(group -> group.missing().isEmpty()));
 
     assertThat(cluster.stripes.values()).allMatch(cluster::isComplete);

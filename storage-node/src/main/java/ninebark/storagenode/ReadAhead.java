@@ -17,6 +17,9 @@ public record ReadAhead(int from, int to) {
   /** A spinning drive reads so many bytes sooner than it skips them. */
   public static final int MAX_GAP_BYTES = 1 << 20;
 
+  /** The shards of packs are at least so long, and each is worth a request to its drive. */
+  public static final int LONG_SHARD_BYTES = 384 << 10;
+
   public ReadAhead {
     if (from < 0 || to < from) {
       throw new IllegalArgumentException(

@@ -66,6 +66,21 @@ public interface ShardDisk extends AutoCloseable {
     return append(label, bytes, deadline);
   }
 
+  /** A shard to write, with its bytes in native memory. */
+  record NewShard(ShardLabel label, MemorySegment bytes) {}
+
+  /**
+   * Queues shards in their order. A local disk writes them with a single sync.
+   *
+   * @param queued receives each write that has begun, also if a later one fails
+   */
+  default void appendAll(List<NewShard> shards, Deadline deadline, Consumer<ShardAppend> queued)
+      throws IOException {
+    for (var shard : shards) {
+      queued.accept(append(shard.label, shard.bytes, deadline));
+    }
+  }
+
   /**
    * Reads and checks the bytes from {@code offset} that fill {@code into}.
    *

@@ -46,6 +46,11 @@ public record ShardLabel(
     return Math.ceilDiv(stripeLength, shardBytes);
   }
 
+  /** Returns true if the stripe has a shard at this position. */
+  public boolean stores(int shard) {
+    return shard < storedDataCount() || shard >= scheme.k();
+  }
+
   public boolean isCompressed() {
     return EncryptedLength.plain(stripeLength) < objectLength;
   }

@@ -6,6 +6,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -385,7 +386,13 @@ final class NetworkDisks implements Disks {
     peers.writesPack = task instanceof DiskTask.WritePack;
     var deadline = Deadline.after(task.timeout());
     var result = node.runner().serve(node.disk.id(), task, peers, MemorySegment.NULL, deadline);
-    if (peers.gotWrongSum
+    if (task instanceof DiskTask.Rebuild(var shards)
+        && result instanceof DiskTask.Rebuilt(var outcomes)
+        && outcomes.keySet().stream()
+            .anyMatch(at -> peers.wrongSums.contains(shards.get(at).key()))) {
+      throw new Violation("a wrong partial sum was not noticed: " + task);
+    }
+    if (!peers.wrongSums.isEmpty()
         && result instanceof DiskTask.Reconstructed(var outcome, _)
         && outcome != DiskTask.Reconstructed.Outcome.CONTRADICTED
         && outcome != DiskTask.Reconstructed.Outcome.SOURCES_FAILED) {
@@ -397,7 +404,7 @@ final class NetworkDisks implements Disks {
   /** The other nodes, as one task of a node sees them. */
   private final class NodePeers implements Peers {
     private final Node self;
-    private boolean gotWrongSum;
+    private final List<ShardKey> wrongSums = new ArrayList<>();
     private boolean writesPack;
 
     NodePeers(Node self) {
@@ -453,7 +460,9 @@ final class NetworkDisks implements Disks {
               && random.nextInt(WRONG_BLOB_ODDS) == 0)) {
         int at = random.nextInt(task.outputBytes());
         output.set(ValueLayout.JAVA_BYTE, at, (byte) ~output.get(ValueLayout.JAVA_BYTE, at));
-        gotWrongSum |= isWrongSum;
+        if (task instanceof DiskTask.AddUp sum) {
+          wrongSums.add(sum.equations().target());
+        }
       }
       return result;
     }

@@ -3,7 +3,9 @@ package ninebark.scrubber.check;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import ninebark.erasure.Scheme;
@@ -14,6 +16,7 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeId;
 
 /**
@@ -38,8 +41,19 @@ final class GroupWalk {
    *
    * @param held shards that their disks list
    * @param responded shards whose disks responded
+   * @param holders the disk that lists each held shard; empty if they were not noted
+   * @param shardBytes the length of the shards of the holders
    */
-  record Listed(StripeKey stripe, ShardSet held, ShardSet responded) {
+  record Listed(
+      StripeKey stripe,
+      ShardSet held,
+      ShardSet responded,
+      Map<Integer, DiskId> holders,
+      int shardBytes) {
+    Listed(StripeKey stripe, ShardSet held, ShardSet responded) {
+      this(stripe, held, responded, Map.of(), 0);
+    }
+
     ShardSet absent() {
       return responded.minus(held);
     }
@@ -49,7 +63,7 @@ final class GroupWalk {
   private final class Cursor {
     final int position;
     final ShardDisk disk;
-    final ArrayDeque<ShardKey> page = new ArrayDeque<>();
+    final ArrayDeque<StoredShard> page = new ArrayDeque<>();
     ShardKey after = new ShardKey(group.id(), new StripeId(0, 0), 0);
     int pageSize = FIRST_PAGE;
     boolean atEnd;
@@ -64,12 +78,12 @@ final class GroupWalk {
       while (page.isEmpty() && !atEnd && !failed) {
         fill();
       }
-      return Optional.ofNullable(page.peekFirst()).map(StripeKey::of);
+      return Optional.ofNullable(page.peekFirst()).map(StoredShard::key).map(StripeKey::of);
     }
 
     /** Leaves out everything before a stripe, without listing what lies between. */
     void skipTo(StripeKey stripe) {
-      while (!page.isEmpty() && StripeKey.of(page.getFirst()).compareTo(stripe) < 0) {
+      while (!page.isEmpty() && StripeKey.of(page.getFirst().key()).compareTo(stripe) < 0) {
         page.removeFirst();
       }
       if (page.isEmpty() && after.compareTo(before(stripe)) < 0) {
@@ -91,7 +105,7 @@ final class GroupWalk {
           after = key;
           // A shard of another position does not belong on this disk.
           if (key.shard() == position) {
-            page.add(key);
+            page.add(shard);
           }
         }
       } catch (IOException offline) {
@@ -164,12 +178,15 @@ final class GroupWalk {
 
   private Listed take(StripeKey stripe) {
     var held = ShardSet.EMPTY;
+    var holders = new HashMap<Integer, DiskId>();
+    int shardBytes = 0;
     for (var cursor : cursors) {
       if (cursor.peek().filter(stripe::equals).isPresent()) {
         held = held.with(cursor.position);
-        cursor.page.removeFirst();
+        holders.putIfAbsent(cursor.position, cursor.disk.id());
+        shardBytes = cursor.page.removeFirst().shardBytes();
       }
     }
-    return new Listed(stripe, held, responding().plus(held));
+    return new Listed(stripe, held, responding().plus(held), holders, shardBytes);
   }
 }

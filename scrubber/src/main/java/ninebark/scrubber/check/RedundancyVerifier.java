@@ -6,13 +6,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -25,6 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.scrubber.repair.ListedStripe;
 import ninebark.scrubber.repair.MissingShardReports;
 import ninebark.scrubber.repair.RepairRequests;
 import ninebark.scrubber.repair.StripeReferenceState;
@@ -45,6 +49,7 @@ import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.ShardVerification;
+import ninebark.storagenode.task.DiskTask;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,16 +67,28 @@ import org.slf4j.LoggerFactory;
  * is only possible if every stripe is readable without those disks: the lists of the others then
  * contain all stripes.
  *
- * <p>Threads: a loop that starts virtual threads, each with one group at a time. A group has few
- * positions to repair, so many groups are needed to use all disks.
+ * <p>The groups of a rebuild share one pass, which takes their stripes in the order of their
+ * creation. Disks append, so that is the order in which the shards lie on each of them, however the
+ * groups are interleaved. The new disk gets the same order.
+ *
+ * <p>Threads: a loop that starts a virtual thread for each pass.
  */
 public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RedundancyVerifier.class);
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  /** The number of groups that are verified at the same time, for every twelve drives. */
-  private static final int GROUPS_AT_ONCE = 4;
+  /** The number of passes at the same time, for every twelve drives. */
+  private static final int PASSES_AT_ONCE = 4;
+
+  /** Each group of a pass keeps a page of the list of each of its disks in memory. */
+  private static final int MAX_GROUPS_PER_PASS = 64;
+
+  /** The bytes of the repairs that a pass waits for at once: enough for the next batches. */
+  private static final long OPEN_BYTES = 8L * DiskTask.Rebuild.MAX_BYTES;
+
+  /** After listing so many stripes, a pass looks at its repairs, its lease and the map again. */
+  private static final int STRIPES_PER_TURN = 10_000;
 
   /** Time within which a group should be complete again, even after the failure of a node. */
   private static final Duration ALLOWED_TIME = Duration.ofDays(7);
@@ -89,8 +106,8 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
   /**
-   * The most repairs that a verification waits for at once. Those of all groups must end within the
-   * timeout, also if they are packs on busy hard disks.
+   * The most single repairs that a verification waits for at once. Those of all groups must end
+   * within the timeout, also if they are packs on busy hard disks.
    */
   private static final int MAX_REPAIRS = 128;
 
@@ -123,6 +140,11 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
           positions.stream()
               .filter(shard -> !map.failed().contains(group.disks().get(shard)))
               .toArray());
+    }
+
+    /** Returns the positions whose disks are being filled. */
+    ShardSet rebuilt() {
+      return needed().common(group.missing().unverifiedShards());
     }
   }
 
@@ -191,15 +213,15 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
         noteIncompleteGroups(now);
         runningCount -= ended.drainPermits();
         var next =
-            runningCount < Parallelism.scaled(GROUPS_AT_ONCE, now.disks().size())
+            runningCount < Parallelism.scaled(PASSES_AT_ONCE, now.disks().size())
                 ? begin()
-                : Optional.<Candidate>empty();
-        if (next.isPresent()) {
+                : List.<Candidate>of();
+        if (!next.isEmpty()) {
           runningCount++;
           threads.start(
               () -> {
                 try {
-                  verify(next.get());
+                  new Pass(next).run();
                 } catch (IOException failed) {
                   // The other groups go on.
                   failure.set(failed);
@@ -237,40 +259,43 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
     incomplete.forEach(group -> incompleteSince.putIfAbsent(group, clock.instant()));
   }
 
-  /** Verifies the group that needs it most; returns false if there is none. */
+  /** Runs the pass that is needed most; returns false if there is none. */
   boolean verifyOnce() throws IOException, InterruptedException {
     var next = begin();
-    if (next.isPresent()) {
-      verify(next.get());
-    }
-    return next.isPresent();
+    new Pass(next).run();
+    return !next.isEmpty();
   }
 
-  private void verify(Candidate next) throws IOException, InterruptedException {
-    var group = next.group;
-    try {
-      if (isComplete(group, next.needed()) && isDamageRepaired(next)) {
-        map.change(current -> verified(current, group, next.positions, next.expired));
-      } else {
-        delay(group, RETRY_DELAY);
-      }
-    } catch (IOException failure) {
-      delay(group, INTERVAL);
-      throw failure;
-    } finally {
-      end(group);
-    }
-  }
-
-  private synchronized Optional<Candidate> begin() {
+  /**
+   * Chooses the group with the least redundancy. If it is being rebuilt, all equally weak groups
+   * that are being rebuilt join it, even if they were to be retried later.
+   */
+  private synchronized List<Candidate> begin() {
     var now = map.get();
     var expired = expiredGaps(now);
-    var next =
+    var waiting =
         now.groups().stream()
             .filter(group -> !running.contains(group.id()) && mayBegin(now, group, expired))
-            .min(Comparator.comparingInt(group -> redundancy(now, group)));
-    next.ifPresent(group -> running.add(group.id()));
-    return next.map(group -> new Candidate(now, group, verifiable(now, group), expired));
+            .map(group -> new Candidate(now, group, verifiable(now, group), expired))
+            .toList();
+    var first =
+        waiting.stream()
+            .filter(
+                each ->
+                    nanos.getAsLong() - retryNanos.getOrDefault(each.group.id(), Long.MIN_VALUE / 2)
+                        >= 0)
+            .min(Comparator.comparingInt(each -> redundancy(now, each.group)));
+    var chosen = new ArrayList<>(first.stream().toList());
+    if (first.isPresent() && !first.get().rebuilt().isEmpty()) {
+      int least = redundancy(now, first.get().group);
+      waiting.stream()
+          .filter(each -> !each.group.id().equals(first.get().group.id()))
+          .filter(each -> !each.rebuilt().isEmpty() && redundancy(now, each.group) == least)
+          .limit(MAX_GROUPS_PER_PASS - 1)
+          .forEach(chosen::add);
+    }
+    chosen.forEach(each -> running.add(each.group.id()));
+    return chosen;
   }
 
   private synchronized void delay(PlacementGroup group, Duration delay) {
@@ -281,8 +306,8 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
     running.clear();
   }
 
-  private synchronized void end(PlacementGroup group) {
-    running.remove(group.id());
+  private synchronized void end(List<Member> members) {
+    members.forEach(member -> running.remove(member.group.id()));
   }
 
   private static Relocation.Result verified(
@@ -299,8 +324,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
 
   private boolean mayBegin(ClusterMap now, PlacementGroup group, Set<Gap> expired) {
     var missing = group.missing();
-    if (missing.isEmpty()
-        || nanos.getAsLong() - retryNanos.getOrDefault(group.id(), Long.MIN_VALUE / 2) < 0) {
+    if (missing.isEmpty()) {
       return false;
     }
     var reported = missing.unverifiedShards();
@@ -364,34 +388,297 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
     return expired;
   }
 
+  /** A group in a pass. */
+  private final class Member {
+    final Candidate candidate;
+    final PlacementGroup group;
+    final ShardSet needed;
+    final ShardSet rebuilt;
+    final Deque<OpenRepair> open = new ArrayDeque<>();
+    GroupWalk walk;
+    Optional<GroupWalk.Listed> next = Optional.empty();
+    long stripeCount;
+    long repairCount;
+
+    /**
+     * True during a first walk for the stripes that lack several shards. It is needed if a disk was
+     * lost during the rebuild of another, because the older stripes then lack only one.
+     */
+    boolean seeksWeakest;
+
+    Member(Candidate candidate) {
+      this.candidate = candidate;
+      group = candidate.group;
+      needed = candidate.needed();
+      rebuilt = candidate.rebuilt();
+      seeksWeakest =
+          rebuilt.stream().mapToObj(group.missing().unverified()::get).distinct().count() > 1;
+      walk = lookup.walk(group);
+    }
+
+    void advance() {
+      next = walk.next();
+      if (next.isEmpty() && seeksWeakest) {
+        seeksWeakest = false;
+        walk = lookup.walk(group);
+        next = walk.next();
+      }
+    }
+
+    /** Returns true if the rebuild must begin again, with other disks or another priority. */
+    boolean isOutdated(ClusterMap now) {
+      return !rebuilt.isEmpty()
+          && now.group(group.id())
+              .map(current -> new Candidate(now, current, verifiable(now, current), Set.of()))
+              .filter(
+                  current ->
+                      current.group.missing().unverified().equals(group.missing().unverified()))
+              .filter(
+                  current ->
+                      current.rebuilt().equals(rebuilt) && needed.minus(current.needed()).isEmpty())
+              .isEmpty();
+    }
+
+    /**
+     * Returns the stripe if the rebuild explains all that it lacks, so that no label must be read.
+     * A short stripe stores no shards at its last data positions. The lists cannot tell those from
+     * lost shards, so they count as lost if their position is being rebuilt, and otherwise as never
+     * stored, unless a gap was reported there.
+     */
+    Optional<ListedStripe> explain(GroupWalk.Listed seen) {
+      int k = group.scheme().k();
+      var others = seen.absent().minus(rebuilt);
+      int dataCount = Math.min(k, others.stream().min().orElse(k));
+      var unstored = ShardSet.range(dataCount, k);
+      return !rebuilt.isEmpty()
+              && dataCount > 0
+              && seen.held().size() >= dataCount
+              && seen.held().common(unstored).isEmpty()
+              && others.minus(unstored.minus(group.missing().reportedShards())).isEmpty()
+          ? Optional.of(new ListedStripe(seen.shardBytes(), seen.holders(), dataCount))
+          : Optional.empty();
+    }
+  }
+
+  /** A repair that a pass waits for. */
+  private static final class OpenRepair {
+    final GroupWalk.Listed seen;
+    final long countedBytes;
+    boolean isInBatch;
+
+    /** True if the stripe has left the queue, and still lacked shards afterwards. */
+    boolean hasFailed;
+
+    OpenRepair(GroupWalk.Listed seen, boolean isInBatch) {
+      this.seen = seen;
+      this.isInBatch = isInBatch;
+      countedBytes =
+          isInBatch ? ListedStripe.countedBytes(seen.shardBytes()) : OPEN_BYTES / MAX_REPAIRS;
+    }
+  }
+
   /**
-   * Merges the lists of the disks; returns true if every stripe has its shards at these positions
-   * by the end.
+   * Merges the lists of the disks of some groups, and has what they lack repaired. Each group
+   * leaves the pass when it is complete or meets an obstacle, and the others go on.
    */
-  private boolean isComplete(PlacementGroup group, ShardSet needed)
-      throws IOException, InterruptedException {
-    var walk = lookup.walk(group);
-    var open = new ArrayDeque<GroupWalk.Listed>();
-    long stripeCount = 0;
-    long repairCount = 0;
-    for (var seen = walk.next(); seen.isPresent(); seen = walk.next()) {
-      if (!isBackgroundLeader.getAsBoolean() || !needed.minus(seen.get().responded()).isEmpty()) {
-        return false;
+  private final class Pass {
+    private static final Comparator<Member> ORDER =
+        Comparator.comparing((Member member) -> !member.seeksWeakest)
+            .thenComparing(member -> member.next.orElseThrow().stripe().stripe());
+
+    private final List<Member> members = new ArrayList<>();
+    private final PriorityQueue<Member> walking = new PriorityQueue<>(ORDER);
+    private final Instant began = clock.instant();
+    private Optional<IOException> failure = Optional.empty();
+    private long openBytes;
+    private long progressNanos = nanos.getAsLong();
+    private long lookNanos = progressNanos;
+
+    Pass(List<Candidate> candidates) {
+      candidates.forEach(candidate -> members.add(new Member(candidate)));
+    }
+
+    void run() throws IOException, InterruptedException {
+      try {
+        members.forEach(this::advance);
+        while (!members.isEmpty() && isBackgroundLeader.getAsBoolean()) {
+          boolean hasAdvanced = requestMore();
+          if (closeRepairs() || hasAdvanced || openBytes == 0) {
+            progressNanos = nanos.getAsLong();
+          } else if (mustAbandon(progressNanos)) {
+            abandonWaiting();
+          } else {
+            Thread.sleep(REPAIR_POLL_INTERVAL);
+          }
+          var now = map.get();
+          leave(members.stream().filter(member -> member.isOutdated(now)).toList());
+        }
+      } finally {
+        end(members);
       }
-      stripeCount++;
-      if (isToBeRepaired(group, seen.get())) {
-        repairCount++;
-        open.add(seen.get());
-      }
-      if (open.size() >= MAX_REPAIRS && !await(group, open, MAX_REPAIRS / 2)) {
-        return false;
+      if (failure.isPresent()) {
+        throw failure.get();
       }
     }
-    if (!await(group, open, 0) || !needed.minus(walk.responding()).isEmpty()) {
-      return false;
+
+    private void advance(Member member) {
+      member.advance();
+      if (member.next.isPresent()) {
+        walking.add(member);
+      }
     }
-    LOG.info("{} is complete: {} stripes, {} were repaired", group.id(), stripeCount, repairCount);
-    return true;
+
+    /** Walks on until enough repairs are open. Returns true if it has passed any stripe. */
+    private boolean requestMore() throws InterruptedException {
+      var batch = new LinkedHashMap<StripeLoss, ListedStripe>();
+      var since = clock.instant();
+      // A drive is in about twelve groups, so a pass with more groups rebuilds several drives.
+      long limit = OPEN_BYTES * Parallelism.scaled(1, members.size());
+      int count = 0;
+      for (; count < STRIPES_PER_TURN && openBytes < limit && !walking.isEmpty(); count++) {
+        var member = walking.remove();
+        var seen = member.next.orElseThrow();
+        var lost = seen.absent().common(member.rebuilt);
+        member.stripeCount += member.seeksWeakest ? 0 : 1;
+        try {
+          if (!member.needed.minus(seen.responded()).isEmpty()) {
+            retryLater(member, RETRY_DELAY);
+            continue;
+          }
+          if (!member.seeksWeakest || lost.size() > 1) {
+            var listed = member.explain(seen);
+            if (listed.isEmpty() && isToBeRepaired(member.group, seen)) {
+              await(member, new OpenRepair(seen, false));
+            } else if (listed.isPresent()
+                && !lost.isEmpty()
+                && !wasWrittenMeanwhile(member, seen)) {
+              batch.put(new StripeLoss(seen.stripe(), lost, ShardSet.EMPTY, since), listed.get());
+              await(member, new OpenRepair(seen, true));
+            }
+          }
+          advance(member);
+        } catch (IOException failed) {
+          fail(member, failed);
+        }
+      }
+      if (!batch.isEmpty()) {
+        awaitRoom();
+        repairs.reportListed(batch);
+      }
+      return count > 0;
+    }
+
+    /** The list of an empty disk ends at once, and so lacks what clients have written since. */
+    private boolean wasWrittenMeanwhile(Member member, GroupWalk.Listed seen) throws IOException {
+      return seen.stripe().stripe().created().isAfter(began) && isRebuilt(member, seen);
+    }
+
+    private boolean isRebuilt(Member member, GroupWalk.Listed seen) throws IOException {
+      for (int shard : seen.absent().common(member.rebuilt).stream().toArray()) {
+        if (!lookup.isStored(member.group, seen.stripe().shard(shard))) {
+          return false;
+        }
+      }
+      return true;
+    }
+
+    private void await(Member member, OpenRepair repair) {
+      member.open.add(repair);
+      member.repairCount++;
+      openBytes += repair.countedBytes;
+    }
+
+    /**
+     * Asks the disks for the stripes that have left the repair queue, and returns true if any is
+     * complete. Now and then it also asks for the first stripe of each group that is still queued,
+     * because another gateway may have repaired it.
+     */
+    private boolean closeRepairs() throws InterruptedException {
+      long before = openBytes;
+      long now = nanos.getAsLong();
+      boolean looksAgain = now - lookNanos >= INTERVAL.toNanos();
+      lookNanos = looksAgain ? now : lookNanos;
+      for (var member : List.copyOf(members)) {
+        try {
+          boolean isFirst = true;
+          for (var each = member.open.iterator(); each.hasNext(); ) {
+            var repair = each.next();
+            boolean isQueued =
+                !repairs.pendingShards(repair.seen.stripe()).common(repair.seen.absent()).isEmpty();
+            boolean isDue = (!isQueued && !repair.hasFailed) || (looksAgain && isFirst);
+            if (isDue && isRepaired(member, repair, isQueued)) {
+              each.remove();
+              openBytes -= repair.countedBytes;
+            } else {
+              isFirst = false;
+            }
+          }
+          if (member.open.isEmpty() && member.next.isEmpty()) {
+            finish(member);
+          }
+        } catch (IOException failed) {
+          fail(member, failed);
+        }
+      }
+      return openBytes < before;
+    }
+
+    private boolean isRepaired(Member member, OpenRepair repair, boolean isQueued)
+        throws IOException, InterruptedException {
+      if (!repair.isInBatch) {
+        repair.hasFailed = !isQueued;
+        return missing(member.group, repair.seen).isEmpty();
+      }
+      // If its batch has not written a shard, the stripe's label and the index must say why.
+      repair.isInBatch = isQueued;
+      return isRebuilt(member, repair.seen)
+          || (!isQueued && !isToBeRepaired(member.group, repair.seen));
+    }
+
+    private void finish(Member member) throws IOException, InterruptedException {
+      var done = member.candidate;
+      if (!member.needed.minus(member.walk.responding()).isEmpty() || !isDamageRepaired(done)) {
+        retryLater(member, RETRY_DELAY);
+        return;
+      }
+      LOG.info(
+          "{} is complete: {} stripes, {} were repaired",
+          member.group.id(),
+          member.stripeCount,
+          member.repairCount);
+      map.change(current -> verified(current, done.group, done.positions, done.expired));
+      leave(List.of(member));
+    }
+
+    private void abandonWaiting() {
+      for (var member : members.stream().filter(each -> !each.open.isEmpty()).toList()) {
+        LOG.warn(
+            "{}: stripe {} still lacks shards, the group is verified again later",
+            member.group.id(),
+            member.open.getFirst().seen.stripe());
+        retryLater(member, RETRY_DELAY);
+      }
+    }
+
+    private void fail(Member member, IOException reason) throws InterruptedException {
+      if (Thread.interrupted()) {
+        throw new InterruptedException(Failures.describe(reason));
+      }
+      failure = Optional.of(reason);
+      retryLater(member, INTERVAL);
+    }
+
+    private void retryLater(Member member, Duration pause) {
+      delay(member.group, pause);
+      leave(List.of(member));
+    }
+
+    private void leave(List<Member> leaving) {
+      members.removeAll(leaving);
+      walking.removeAll(leaving);
+      leaving.forEach(member -> member.open.forEach(repair -> openBytes -= repair.countedBytes));
+      end(leaving);
+    }
   }
 
   private boolean isToBeRepaired(PlacementGroup group, GroupWalk.Listed seen)
@@ -412,10 +699,14 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   }
 
   private void request(StripeLoss loss) throws InterruptedException {
+    awaitRoom();
+    repairs.report(loss);
+  }
+
+  private void awaitRoom() throws InterruptedException {
     while (!repairs.hasRoom()) {
       Thread.sleep(REPAIR_POLL_INTERVAL);
     }
-    repairs.report(loss);
   }
 
   /**
@@ -503,40 +794,6 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
                     >= Math.min(
                         group.scheme().k(), Math.ceilDiv(label.stripeLength(), label.shardBytes())))
         .isPresent();
-  }
-
-  /** Waits until no more than {@code left} repairs are open; returns false if they do not end. */
-  private boolean await(PlacementGroup group, Deque<GroupWalk.Listed> open, int left)
-      throws IOException, InterruptedException {
-    long ended = nanos.getAsLong();
-    while (open.size() > left) {
-      var missing = missing(group, open.getFirst());
-      if (missing.isEmpty()) {
-        open.removeFirst();
-        ended = nanos.getAsLong();
-      } else if (mustAbandon(ended)) {
-        LOG.warn(
-            "{}: stripe {} still lacks shards, the group is verified again later",
-            group.id(),
-            open.getFirst().stripe());
-        return false;
-      } else {
-        pauseWhilePending(open.getFirst().stripe(), missing);
-      }
-    }
-    return true;
-  }
-
-  /**
-   * Watches the repair queue, which costs no requests to the disks. The pause is limited, because
-   * another gateway may repair the shards first.
-   */
-  private void pauseWhilePending(StripeKey stripe, ShardSet shards) throws InterruptedException {
-    long began = nanos.getAsLong();
-    do {
-      Thread.sleep(REPAIR_POLL_INTERVAL);
-    } while (nanos.getAsLong() - began < INTERVAL.toNanos()
-        && !repairs.pendingShards(stripe).common(shards).isEmpty());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package ninebark.scrubber.repair;
 
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import ninebark.erasure.ShardSet;
@@ -17,6 +18,7 @@ import ninebark.storagenode.PlacementGroup;
  * @param attempts how many earlier repairs of the stripe failed
  * @param avoid disks that delayed an earlier repair of the stripe
  * @param waitingFor the disks that the repair waits for now; changed by the threads that wait
+ * @param listed present if the repair is part of a batch
  */
 record PlannedRepair(
     long number,
@@ -26,7 +28,8 @@ record PlannedRepair(
     int remainingRedundancy,
     int attempts,
     Set<DiskId> avoid,
-    Set<DiskId> waitingFor) {
+    Set<DiskId> waitingFor,
+    Optional<ListedStripe> listed) {
   PlannedRepair(
       long number,
       StripeLoss loss,
@@ -43,6 +46,12 @@ record PlannedRepair(
         remainingRedundancy,
         attempts,
         Set.copyOf(avoid),
-        ConcurrentHashMap.newKeySet());
+        ConcurrentHashMap.newKeySet(),
+        Optional.empty());
+  }
+
+  /** Returns true if the stripe lacks a single shard, and can lose another. */
+  boolean yieldsToClients() {
+    return RepairThrottle.yields(group, remainingRedundancy);
   }
 }

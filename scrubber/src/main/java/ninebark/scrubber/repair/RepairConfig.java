@@ -9,10 +9,10 @@ import java.time.Duration;
  *     elsewhere
  * @param networkFaultPercent if more of the disks go offline together, the network is suspected,
  *     and stripes that can still lose several shards are not repaired for {@code grace}
- * @param repairsAtOnce stripes repaired at the same time for every twelve drives; fewer if their
- *     shards need too much memory
- * @param busySharePercent share of the time for repairs of stripes that can still lose several
- *     shards, while clients are busy
+ * @param repairsAtOnce stripes, or batches of a rebuild, that are repaired at the same time for
+ *     every twelve drives; fewer if their shards need too much memory
+ * @param busySharePercent share of the time for repairs of stripes that lack a single shard, while
+ *     clients are busy
  * @param internal limits that only tests change
  */
 public record RepairConfig(
@@ -23,12 +23,6 @@ public record RepairConfig(
     Internal internal) {
   /** Disks that go offline within this time went together. */
   static final Duration NETWORK_FAULT_WINDOW = Duration.ofMinutes(10);
-
-  /**
-   * The least share for stripes that can lose only one more shard. Stripes that can lose none are
-   * repaired without a pause.
-   */
-  static final int URGENT_SHARE_PERCENT = 50;
 
   /**
    * A repair that takes so many times as long as expected is stopped, and begun again without the

@@ -17,7 +17,7 @@ import ninebark.storagenode.DiskId;
 
 /**
  * The stripes that wait for repair, one entry each, ordered by remaining redundancy and then by the
- * age of the loss.
+ * age of the loss. Stripes that were reported together follow the order of their creation.
  *
  * <p>An entry is ready, delayed until some time, or parked because all disks that it must write to
  * are offline.
@@ -31,8 +31,18 @@ final class RepairQueue {
    * @param remainingRedundancy how many more disks it can lose
    * @param attempts the number of its failed repairs
    * @param avoid disks that delayed an earlier repair
+   * @param listed present until the first attempt if a rebuild has reported the stripe
    */
-  record Entry(StripeLoss loss, int remainingRedundancy, int attempts, Set<DiskId> avoid) {
+  record Entry(
+      StripeLoss loss,
+      int remainingRedundancy,
+      int attempts,
+      Set<DiskId> avoid,
+      Optional<ListedStripe> listed) {
+    Entry(StripeLoss loss, int remainingRedundancy, int attempts, Set<DiskId> avoid) {
+      this(loss, remainingRedundancy, attempts, avoid, Optional.empty());
+    }
+
     StripeKey stripe() {
       return loss.stripe();
     }
@@ -53,6 +63,7 @@ final class RepairQueue {
   private static final Comparator<Entry> ORDER =
       Comparator.comparingInt(Entry::remainingRedundancy)
           .thenComparing(entry -> entry.loss().since())
+          .thenComparing(entry -> entry.stripe().stripe())
           .thenComparing(Entry::stripe);
 
   private final int limit;
@@ -195,7 +206,7 @@ final class RepairQueue {
       int now = remainingRedundancy.applyAsInt(entry.loss());
       if (now != entry.remainingRedundancy()) {
         take(entry.stripe());
-        var updated = new Entry(entry.loss(), now, entry.attempts(), entry.avoid());
+        var updated = new Entry(entry.loss(), now, entry.attempts(), entry.avoid(), entry.listed());
         put(updated, placeAfter(waiting, updated));
       }
     }
@@ -204,6 +215,11 @@ final class RepairQueue {
   /** Returns the ready entries, the most urgent first. */
   Iterable<Entry> ready() {
     return ready;
+  }
+
+  /** Returns a ready entry and those that follow it. */
+  Iterable<Entry> readyFrom(Entry first) {
+    return ready.tailSet(first);
   }
 
   private void put(Entry entry, Place place) {

@@ -1,6 +1,7 @@
 package ninebark.scrubber.repair;
 
 import java.util.List;
+import java.util.Map;
 import ninebark.erasure.ShardSet;
 import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
@@ -10,9 +11,14 @@ public interface RepairRequests {
   /** Adds a stripe with missing shards to the repair queue; does not wait. */
   void report(StripeLoss loss);
 
+  /** Adds stripes of a rebuild, which are repaired in batches; does not wait. */
+  default void reportListed(Map<StripeLoss, ListedStripe> losses) {
+    losses.keySet().forEach(this::report);
+  }
+
   /**
-   * Does the same for shards that their disks still list, which are also saved in the index until
-   * they are repaired.
+   * Adds a stripe with damaged shards that their disks still list, which are also saved in the
+   * index until they are repaired.
    */
   void reportDamage(StripeLoss loss);
 

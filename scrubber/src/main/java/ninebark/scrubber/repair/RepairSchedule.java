@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 import ninebark.erasure.ShardSet;
@@ -21,13 +22,17 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.placement.ShardVerification;
+import ninebark.storagenode.task.DiskTask;
 
 /**
  * Decides when the queued repairs may begin. It uses no thread, clock or disk.
  *
- * <p>{@link RepairQueue} orders the stripes. A stripe that can lose no more shard waits only for
- * overloaded disks. One that can lose one more gets a share of the disks' time. One that can lose
- * two or more also waits while the network seems to fail.
+ * <p>{@link RepairQueue} orders the stripes. {@link RepairThrottle} leaves a share of the disks'
+ * time to clients. A stripe that can lose two or more shards also waits while the network seems to
+ * fail.
+ *
+ * <p>The stripes of a rebuild begin in batches, each of which counts as one repair. Batches begin
+ * short and grow while they end in time, so that slow drives or links do not make them seem stuck.
  *
  * <p>A stripe has one repair, whatever it has lost, and a disk serves a limited number of repairs.
  * A repair that takes too long is restarted without the disks that it waits for. It still counts
@@ -47,6 +52,11 @@ final class RepairSchedule {
 
   /** The weight of the latest repair in the expected duration. */
   private static final double SMOOTHING = 0.1;
+
+  private static final long FIRST_BATCH_BYTES = 1 << 20;
+
+  /** The most shards of all stripes of a batch, so that the task fits a message with any code. */
+  private static final int MAX_BATCH_HOLDERS = 6_000;
 
   private static final Set<DiskState> READABLE =
       EnumSet.of(DiskState.UP, DiskState.FULL, DiskState.SUSPECT);
@@ -76,6 +86,9 @@ final class RepairSchedule {
     Optional<StripeLoss> newLoss = Optional.empty();
     boolean abandoned;
 
+    /** The repairs that have begun in this repair's slot, itself first; none if it has no slot. */
+    final List<PlannedRepair> batch = new ArrayList<>();
+
     Running(PlannedRepair plan, long beganNanos, Set<DiskId> uses) {
       this.plan = plan;
       this.beganNanos = beganNanos;
@@ -101,6 +114,7 @@ final class RepairSchedule {
   private double expectedNanos;
   private long nextNumber = 1;
   private long droppedCount;
+  private long batchBytes = FIRST_BATCH_BYTES;
 
   RepairSchedule(RepairConfig config) {
     this.config = config;
@@ -115,6 +129,10 @@ final class RepairSchedule {
    * @return false if the queue is full of stripes with less redundancy
    */
   boolean report(StripeLoss loss, Cluster cluster) {
+    return report(loss, Optional.empty(), cluster);
+  }
+
+  boolean report(StripeLoss loss, Optional<ListedStripe> listed, Cluster cluster) {
     var working = running.get(loss.stripe());
     if (working != null) {
       working.newLoss = Optional.of(working.newLoss.map(loss::and).orElse(loss));
@@ -130,7 +148,8 @@ final class RepairSchedule {
             allLosses,
             remainingRedundancy(allLosses, cluster),
             known.map(RepairQueue.Entry::attempts).orElse(0),
-            known.map(RepairQueue.Entry::avoid).orElse(Set.of()));
+            known.map(RepairQueue.Entry::avoid).orElse(Set.of()),
+            listed.filter(_ -> known.isEmpty() || known.get().listed().isPresent()));
     return offer(entry);
   }
 
@@ -147,16 +166,23 @@ final class RepairSchedule {
     };
   }
 
-  /** Returns the repairs that begin now. It observes the disks first. */
+  /**
+   * Returns the repairs that begin now, and of each {@link #batch} the first. It observes the disks
+   * first.
+   */
   List<PlannedRepair> begin(Cluster cluster, Moment now) {
     observe(cluster, now);
     queue.endDelays(now.nanos());
+    batchBytes = openCount() == 0 ? FIRST_BATCH_BYTES : batchBytes;
     List<PlannedRepair> plans = new ArrayList<>();
     List<Runnable> moves = new ArrayList<>();
     Set<GroupId> busyGroups = new HashSet<>();
     int skipped = 0;
     for (var entry : queue.ready()) {
-      if (!throttle.hasSlot(entry.remainingRedundancy(), now.nanos()) || skipped > MAX_SKIPPED) {
+      if (running.containsKey(entry.stripe())) {
+        continue;
+      }
+      if (!throttle.hasSlot(false, now.nanos()) || skipped > MAX_SKIPPED) {
         break;
       }
       if (entry.remainingRedundancy() >= 2 && offlineDisks.isNetworkEvent(now.nanos())) {
@@ -169,6 +195,12 @@ final class RepairSchedule {
       var group = cluster.group(entry.stripe().group());
       if (group.isEmpty()) {
         moves.add(() -> retryLater(entry, now));
+        continue;
+      }
+      if (!throttle.hasSlot(
+          RepairThrottle.yields(group.get(), entry.remainingRedundancy()), now.nanos())) {
+        // A later stripe may have a code with more parity, and have lost too much to yield.
+        busyGroups.add(entry.stripe().group());
         continue;
       }
       var assignedDisks = assignedDisks(entry.loss(), group.get());
@@ -189,28 +221,95 @@ final class RepairSchedule {
         skipped++;
         continue;
       }
-      var plan =
-          new PlannedRepair(
-              nextNumber++,
-              entry.loss(),
-              targets,
-              group.get(),
-              entry.remainingRedundancy(),
-              entry.attempts(),
-              entry.avoid());
-      plans.add(plan);
-      started(new Running(plan, now.nanos(), used));
-      moves.add(() -> queue.take(entry.stripe()));
+      var first = start(entry, group.get(), used, ConcurrentHashMap.newKeySet(), now);
+      throttle.began();
+      first.batch.add(first.plan);
+      if (entry.listed().isPresent()) {
+        fillBatch(first, entry, cluster, now);
+      }
+      plans.add(first.plan);
+      moves.add(() -> first.batch.forEach(plan -> queue.take(plan.loss().stripe())));
     }
     moves.forEach(Runnable::run);
     return plans;
   }
 
-  private void started(Running repair) {
-    running.put(repair.plan.loss().stripe(), repair);
-    begun.put(repair.plan.number(), repair);
-    repair.uses.forEach(disk -> uses.merge(disk, 1, Integer::sum));
-    throttle.began();
+  /** Returns all repairs that have just begun together with this one, itself first. */
+  List<PlannedRepair> batch(PlannedRepair first) {
+    return List.copyOf(begun.get(first.number()).batch);
+  }
+
+  /** Adds the stripes of a rebuild that directly follow in the queue, and are equally urgent. */
+  private void fillBatch(Running first, RepairQueue.Entry head, Cluster cluster, Moment now) {
+    long bytes = 0;
+    long holderCount = 0;
+    for (var entry : queue.readyFrom(head)) {
+      var group = cluster.group(entry.stripe().group());
+      int targetCount = group.map(known -> targets(entry, known).size()).orElse(0);
+      if (entry.listed().isEmpty()
+          || targetCount == 0
+          || entry.remainingRedundancy() != head.remainingRedundancy()) {
+        return;
+      }
+      bytes += (long) targetCount * ListedStripe.countedBytes(entry.listed().get().shardBytes());
+      holderCount += (long) targetCount * entry.listed().get().holders().size();
+      if (bytes > batchBytes || holderCount > MAX_BATCH_HOLDERS) {
+        return;
+      }
+      if (!running.containsKey(entry.stripe())) {
+        first.batch.add(start(entry, group.get(), Set.of(), first.plan.waitingFor(), now).plan);
+      }
+    }
+  }
+
+  private Running start(
+      RepairQueue.Entry entry,
+      PlacementGroup group,
+      Set<DiskId> used,
+      Set<DiskId> waitingFor,
+      Moment now) {
+    var plan =
+        new PlannedRepair(
+            nextNumber++,
+            entry.loss(),
+            targets(entry, group),
+            group,
+            entry.remainingRedundancy(),
+            entry.attempts(),
+            entry.avoid(),
+            waitingFor,
+            entry.listed().map(listed -> usable(listed, entry.loss())));
+    var repair = new Running(plan, now.nanos(), used);
+    running.put(entry.stripe(), repair);
+    begun.put(plan.number(), repair);
+    used.forEach(disk -> uses.merge(disk, 1, Integer::sum));
+    return repair;
+  }
+
+  /** Leaves out the shards that were lost, or whose disks went offline, since they were listed. */
+  private ListedStripe usable(ListedStripe listed, StripeLoss loss) {
+    var holders = new HashMap<>(listed.holders());
+    holders.keySet().removeIf(loss.shards()::contains);
+    holders.values().removeIf(disk -> !isReadable(disk));
+    return new ListedStripe(listed.shardBytes(), holders, listed.dataCount());
+  }
+
+  /** Notes that a repair has ended or is abandoned, and frees its slot if it has one. */
+  private void stop(Running repair, Cluster cluster, Moment now) {
+    running.remove(repair.plan.loss().stripe());
+    if (repair.batch.isEmpty()) {
+      return;
+    }
+    long tookNanos = now.nanos() - repair.beganNanos;
+    throttle.ended(repair.plan, tookNanos, now.nanos(), cluster.clientsAreBusy());
+    if (repair.plan.listed().isPresent()) {
+      boolean isInTime = tookNanos < RepairConfig.MIN_STUCK_TIME.toNanos() / 2;
+      batchBytes =
+          Math.clamp(
+              isInTime ? batchBytes * 4 : batchBytes / 2,
+              FIRST_BATCH_BYTES,
+              DiskTask.Rebuild.MAX_BYTES);
+    }
   }
 
   /** Returns the lost shards whose assigned disks take writes. */
@@ -294,12 +393,7 @@ final class RepairSchedule {
       // Another attempt runs or waits, and will find the shards that this attempt has written.
       return;
     }
-    running.remove(plan.loss().stripe());
-    throttle.ended(
-        plan.remainingRedundancy(),
-        now.nanos() - repair.beganNanos,
-        now.nanos(),
-        cluster.clientsAreBusy());
+    stop(repair, cluster, now);
     switch (outcome) {
       case RepairOutcome.Unreferenced() -> queue.take(plan.loss().stripe());
       case RepairOutcome.Attempted attempted -> ended(repair, attempted, cluster, now);
@@ -342,7 +436,7 @@ final class RepairSchedule {
     for (var repair : List.copyOf(running.values())) {
       if (now.nanos() - repair.beganNanos > limit) {
         giveUp(repair, cluster, now);
-        stuck.add(repair.plan);
+        repair.batch.stream().findFirst().ifPresent(stuck::add);
       }
     }
     return stuck;
@@ -350,12 +444,7 @@ final class RepairSchedule {
 
   private void giveUp(Running repair, Cluster cluster, Moment now) {
     repair.abandoned = true;
-    running.remove(repair.plan.loss().stripe());
-    throttle.ended(
-        repair.plan.remainingRedundancy(),
-        now.nanos() - repair.beganNanos,
-        now.nanos(),
-        cluster.clientsAreBusy());
+    stop(repair, cluster, now);
     // The repair still counts for the disks that it waits for.
     var waitedFor = Set.copyOf(repair.plan.waitingFor());
     Set<DiskId> free = new HashSet<>(repair.uses);

@@ -3,18 +3,29 @@ package ninebark.scrubber.repair;
 import java.util.PriorityQueue;
 import ninebark.scrubber.throttle.BackgroundThrottle;
 import ninebark.scrubber.throttle.Parallelism;
+import ninebark.storagenode.PlacementGroup;
 
 /**
  * Limits the share of the disks that repairs take, with slots that rest between repairs.
  *
  * <p>A repair moves bytes as fast as the disks allow. After a repair that took time T with a share
  * s, its slot rests for {@code T * (1 - s) / s}, so all slots together take the share s of the
- * disks. T grows when clients use the disks, and so does the rest. A stripe without remaining
- * redundancy has the share 1, and also takes slots that rest. No slot rests while clients are idle.
+ * disks. T grows when clients use the disks, and so does the rest. No slot rests while clients are
+ * idle.
+ *
+ * <p>Only a stripe that lacks a single shard and can lose another yields in this way. All others
+ * have the share 1, and also take slots that rest. The nines count on that ({@link
+ * ninebark.storagenode.planner.MissingTime}).
  *
  * <p>Threads: one at a time.
  */
 final class RepairThrottle {
+  /**
+   * Two batches keep the disks busy, because one reads while the other writes. More slots must
+   * therefore rest for longer to leave the same share to clients.
+   */
+  private static final int SATURATING_BATCHES = 2;
+
   private final RepairConfig config;
   private final PriorityQueue<Long> restsUntil = new PriorityQueue<>();
   private int running;
@@ -30,9 +41,13 @@ final class RepairThrottle {
     slotCount = Parallelism.scaled(config.repairsAtOnce(), driveCount);
   }
 
-  boolean hasSlot(int remainingRedundancy, long nowNanos) {
+  static boolean yields(PlacementGroup group, int remainingRedundancy) {
+    return remainingRedundancy >= Math.max(1, group.scheme().m() - 1);
+  }
+
+  boolean hasSlot(boolean yields, long nowNanos) {
     removeRested(nowNanos);
-    int taken = remainingRedundancy <= 0 ? running : running + restsUntil.size();
+    int taken = yields ? running + restsUntil.size() : running;
     return taken < slotCount;
   }
 
@@ -41,10 +56,13 @@ final class RepairThrottle {
   }
 
   /** Records that a repair ended or was abandoned. */
-  void ended(int remainingRedundancy, long tookNanos, long nowNanos, boolean clientsAreBusy) {
+  void ended(PlannedRepair plan, long tookNanos, long nowNanos, boolean clientsAreBusy) {
     running--;
-    int percent = sharePercent(remainingRedundancy, clientsAreBusy);
-    if (percent < 100) {
+    int percent = config.busySharePercent();
+    if (clientsAreBusy && plan.yieldsToClients() && percent < 100) {
+      if (plan.listed().isPresent() && config.repairsAtOnce() > SATURATING_BATCHES) {
+        percent = Math.ceilDiv(percent * SATURATING_BATCHES, config.repairsAtOnce());
+      }
       restsUntil.add(nowNanos + BackgroundThrottle.restNanos(tookNanos, percent));
     }
   }
@@ -59,14 +77,5 @@ final class RepairThrottle {
     while (!restsUntil.isEmpty() && restsUntil.peek() - nowNanos <= 0) {
       restsUntil.remove();
     }
-  }
-
-  private int sharePercent(int remainingRedundancy, boolean clientsAreBusy) {
-    if (remainingRedundancy <= 0 || !clientsAreBusy) {
-      return 100;
-    }
-    return remainingRedundancy == 1
-        ? Math.max(RepairConfig.URGENT_SHARE_PERCENT, config.busySharePercent())
-        : config.busySharePercent();
   }
 }

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -95,6 +96,8 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final BooleanSupplier clientsAreBusy;
   private final InstantSource clock;
+  private final RepairConfig config;
+  private final DiskTasks tasks;
   private final StripeRepair repair;
   private final RepairMetrics metrics;
   private final Thread worker;
@@ -173,6 +176,8 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
       MeterRegistry meters) {
     this.map = map;
     this.disks = disks;
+    this.tasks = tasks;
+    this.config = config;
     this.clientsAreBusy = clientsAreBusy;
     this.clock = clock;
     repair = new StripeRepair(map, disks, tasks, referenceState, ParallelTasks.VIRTUAL);
@@ -209,6 +214,18 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
       if (schedule.report(loss, cluster) && isDamage) {
         damaged.add(loss.stripe());
       }
+      isNotified = true;
+      changed.signal();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public void reportListed(Map<StripeLoss, ListedStripe> losses) {
+    lock.lock();
+    try {
+      losses.forEach((loss, listed) -> schedule.report(loss, Optional.of(listed), cluster));
       isNotified = true;
       changed.signal();
     } finally {
@@ -269,6 +286,10 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
                 (long) metrics.made.count(),
                 (long) metrics.readBytes.count(),
                 (long) metrics.writtenBytes.count()));
+  }
+
+  public RepairConfig config() {
+    return config;
   }
 
   public Totals totals() {
@@ -393,37 +414,47 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
   }
 
   private void launch(PlannedRepair plan) {
-    metrics.queued.record(Duration.between(plan.loss().since(), clock.instant()).abs());
+    var batch = locked(() -> schedule.batch(plan));
+    var now = clock.instant();
+    batch.forEach(each -> metrics.queued.record(Duration.between(each.loss().since(), now).abs()));
     var thread =
         Thread.ofPlatform()
             .name("repair-" + plan.loss().stripe())
             .daemon()
-            .unstarted(() -> attempt(plan));
+            .unstarted(() -> attempt(batch));
     repairs.put(plan.number(), thread);
     thread.start();
   }
 
-  private void attempt(PlannedRepair plan) {
+  private void attempt(List<PlannedRepair> batch) {
+    var first = batch.getFirst();
     long began = System.nanoTime();
-    RepairOutcome outcome;
+    List<RepairOutcome> outcomes;
     try {
-      outcome = repair.run(plan);
-      note(plan, outcome, Duration.ofNanos(System.nanoTime() - began));
+      outcomes =
+          first.listed().isPresent()
+              ? new BatchRepair(map.get(), tasks).run(batch)
+              : List.of(repair.run(first));
+      for (int i = 0; i < batch.size(); i++) {
+        note(batch.get(i), outcomes.get(i), Duration.ofNanos(System.nanoTime() - began));
+      }
     } catch (InterruptedException _) {
-      outcome = failed("interrupted");
+      outcomes = Collections.nCopies(batch.size(), failed("interrupted"));
     } catch (RuntimeException bug) {
-      LOG.error("stripe {}: internal error during repair", plan.loss().stripe(), bug);
+      LOG.error("stripe {}: internal error during repair", first.loss().stripe(), bug);
       metrics.failed.increment();
-      outcome = failed("an internal error");
+      outcomes = Collections.nCopies(batch.size(), failed("an internal error"));
     } finally {
-      repairs.remove(plan.number());
+      repairs.remove(first.number());
     }
     lock.lock();
     try {
-      schedule.ended(plan, outcome, cluster, now());
-      if (outcome instanceof RepairOutcome.Attempted found
-          && !found.alsoUnreadable().plus(found.wrong()).isEmpty()) {
-        damaged.add(plan.loss().stripe());
+      for (int i = 0; i < batch.size(); i++) {
+        schedule.ended(batch.get(i), outcomes.get(i), cluster, now());
+        if (outcomes.get(i) instanceof RepairOutcome.Attempted found
+            && !found.alsoUnreadable().plus(found.wrong()).isEmpty()) {
+          damaged.add(batch.get(i).loss().stripe());
+        }
       }
       lastRepairNanos = System.nanoTime();
       isNotified = true;

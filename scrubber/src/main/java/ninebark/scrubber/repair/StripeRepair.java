@@ -3,6 +3,7 @@ package ninebark.scrubber.repair;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -124,6 +125,17 @@ final class StripeRepair {
       return new RepairOutcome.Unreferenced();
     }
     return new Attempt(plan).run();
+  }
+
+  /** Returns the shards of each AZ together, and otherwise in the given order. */
+  static List<Integer> groupedByAz(
+      ClusterMap map, List<Integer> shards, Function<Integer, DiskId> diskOf) {
+    var byAz = new LinkedHashMap<String, List<Integer>>();
+    for (int shard : shards) {
+      var az = map.location(diskOf.apply(shard)).map(DiskLocation::az).orElse("");
+      byAz.computeIfAbsent(az, _ -> new ArrayList<>()).add(shard);
+    }
+    return byAz.values().stream().flatMap(List::stream).toList();
   }
 
   private final class Attempt {
@@ -457,13 +469,8 @@ final class StripeRepair {
               .filter(sources::contains)
               .boxed()
               .toList();
-      var now = map.get();
-      Function<DiskId, String> azOf = disk -> now.location(disk).map(DiskLocation::az).orElse("");
-      var azs = rotated.stream().map(shard -> azOf.apply(diskOf(shard))).toList();
-      return rotated.stream()
-          .sorted(
-              Comparator.comparing(this::isAvoided)
-                  .thenComparingInt(shard -> azs.indexOf(azOf.apply(diskOf(shard)))))
+      return groupedByAz(map.get(), rotated, this::diskOf).stream()
+          .sorted(Comparator.comparing(this::isAvoided))
           .toList();
     }
 

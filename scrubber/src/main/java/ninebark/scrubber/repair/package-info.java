@@ -8,6 +8,7 @@
  *
  * <p>{@code RepairConfig} and {@code RepairThrottle} limit the share of the disks that repair
  * takes, and {@code StripeRepair} directs the repair of one stripe and chooses the shards to read.
- * The bytes are reconstructed where the disks are, in {@code storagenode.task}.
+ * {@code BatchRepair} does that for many stripes of a rebuild at once. The bytes are reconstructed
+ * where the disks are, in {@code storagenode.task}.
  */
 package ninebark.scrubber.repair;

@@ -463,7 +463,15 @@ class OperatorModelTest {
         note(gateway.name + " finds " + key + " damaged");
         home.flip(key, 0);
         gateway.damaged.add(StripeKey.of(key));
-        gateway.losses.add(StripeLoss.of(key, now));
+        // The degraded read turns to the other data shards, and so finds those that are lost too.
+        var found = ShardSet.of(shard);
+        for (int other = 0; other < storedData(stripe); other++) {
+          if (cluster.assignedDisk(stripe.key().shard(other)).state == DiskState.UP
+              && !isHeld(group(gateway, stripe), stripe, other)) {
+            found = found.with(other);
+          }
+        }
+        gateway.losses.add(new StripeLoss(stripe.key(), found, ShardSet.EMPTY, now));
         gateway.missingShards.renew();
       }
     }
@@ -476,7 +484,7 @@ class OperatorModelTest {
         for (int shard : loss.shards().stream().toArray()) {
           var group = group(gateway, stripe);
           var home = cluster.disks.get(group.disks().get(shard));
-          if (!isHeld(group, stripe, shard)) {
+          if (stripe.shape().stores(shard) && !isHeld(group, stripe, shard)) {
             if (home.state == DiskState.UP && readable(group, stripe) >= storedData(stripe)) {
               home.put(MemoryCluster.label(stripe, shard), stripe.shards().get(shard));
             } else {

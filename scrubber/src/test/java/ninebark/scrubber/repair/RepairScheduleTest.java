@@ -189,7 +189,7 @@ class RepairScheduleTest {
           expected,
           java.util.Comparator.comparingInt((StripeLoss loss) -> -loss.shards().size())
               .thenComparing(StripeLoss::since)
-              .thenComparing(StripeLoss::stripe));
+              .thenComparing(loss -> loss.stripe().stripe()));
       assertThat(plan).isEqualTo(expected);
     }
   }
@@ -209,23 +209,23 @@ class RepairScheduleTest {
   }
 
   @Test
-  void a_stripe_without_redundancy_takes_slots_that_rest() {
+  void a_stripe_that_lacks_two_shards_takes_slots_that_rest() {
     var schedule = new RepairSchedule(config(100, 2, 100));
     for (int i = 0; i < 6; i++) {
-      schedule.report(loss(i, i, START, 0, 1, 2), world);
+      schedule.report(loss(i, i, START, 0), world);
     }
     var first = schedule.begin(world, now);
     assertThat(first).hasSize(2);
     pass(Duration.ofSeconds(4));
     first.forEach(plan -> schedule.ended(plan, intact(plan), world, now));
-    pass(Duration.ofSeconds(3));
+    pass(Duration.ofSeconds(15));
     assertThat(schedule.begin(world, now))
-        .describedAs("half of the time is left to clients")
+        .describedAs("four fifths of the time are left to clients")
         .isEmpty();
-    schedule.report(loss(9, 99, START, 0, 1, 2, 3), world);
+    schedule.report(loss(9, 99, START, 0, 1), world);
     var urgent = schedule.begin(world, now);
     assertThat(urgent).hasSize(1);
-    assertThat(urgent.getFirst().remainingRedundancy()).isZero();
+    assertThat(urgent.getFirst().remainingRedundancy()).isEqualTo(2);
     pass(Duration.ofMillis(1));
     schedule.ended(urgent.getFirst(), intact(urgent.getFirst()), world, now);
     pass(Duration.ofSeconds(1));
@@ -260,6 +260,35 @@ class RepairScheduleTest {
     assertThat(schedule.begin(world, now)).isEmpty();
     pass(Duration.ofMillis(200));
     assertThat(schedule.begin(world, now)).hasSize(1);
+  }
+
+  @Test
+  void batches_grow_while_they_end_in_time_and_yield_to_clients_and_to_weaker_stripes() {
+    var schedule = new RepairSchedule(config(1000, 1, 4));
+    var listed = Optional.of(new ListedStripe(1 << 20, Map.of(), SCHEME.k()));
+    for (int i = 0; i < 200; i++) {
+      schedule.report(loss(i % 7, i, START, 5), listed, world);
+    }
+    var sizes = new ArrayList<Integer>();
+    var created = new ArrayList<Long>();
+    for (int seconds : new int[] {1, 1, 1, 1, 6, 1}) {
+      var batch = schedule.batch(schedule.begin(world, now).getFirst());
+      sizes.add(batch.size());
+      pass(Duration.ofSeconds(seconds));
+      batch.forEach(plan -> created.add(plan.loss().stripe().stripe().createdMillis()));
+      batch.forEach(plan -> schedule.ended(plan, intact(plan), world, now));
+      pass(Duration.ofSeconds(4L * seconds).minusMillis(1));
+      assertThat(schedule.begin(world, now)).isEmpty();
+      pass(Duration.ofMillis(1));
+    }
+    assertThat(sizes).containsExactly(1, 4, 16, 32, 32, 16);
+    assertThat(created).isSorted();
+
+    var weaker = loss(0, 999, START, 5, 6);
+    schedule.report(weaker, listed, world);
+    assertThat(schedule.batch(schedule.begin(world, now).getFirst()))
+        .extracting(PlannedRepair::loss)
+        .containsExactly(weaker);
   }
 
   @Test

@@ -22,14 +22,15 @@ public record MissingTime(
 
   /**
    * The bytes that a hard disk could transfer in the time of the seeks that a rebuild needs for
-   * each shard that it reads or writes: 10 ms at 200 MB/s.
+   * each shard without a neighbour: 10 ms at 200 MB/s.
    */
   private static final double HDD_SEEK_BYTES = 2e6;
 
   /**
    * Returns the part of the assumed rate that remains with shards of this mean length, at most 1.
-   * The seeks of a hard disk take the same time for each shard, however short it is. For example, a
-   * part of 8 MiB has shards of 0.8 MiB with RS(10,4), which leave 44 % of the rate.
+   * Shards that lie side by side are rebuilt at the full rate. But a turnover may leave each shard
+   * between holes, and the store cannot see how far that has gone, so each counts with a seek. For
+   * example, a part of 8 MiB has shards of 0.8 MiB with RS(10,4), which leave 44 % of the rate.
    */
   public static double shareOfRate(DeviceClass deviceClass, double shardBytes) {
     return switch (deviceClass) {

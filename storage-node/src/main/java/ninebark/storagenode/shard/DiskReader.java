@@ -147,11 +147,16 @@ final class DiskReader {
   }
 
   /**
-   * Loads the headers and the blocks of these ranges, in the order of the log. A range without a
-   * neighbour saves no seek, so it is left to its read, which waits for its turn.
+   * Loads the headers and the blocks of these ranges, in the order of the log. A short range
+   * without a neighbour saves no seek, so it is left to its read, which waits for its turn. Long
+   * ranges are few, so a hint with only such ranges and headers is loaded completely, and keeps the
+   * drive busy while its caller computes.
    */
   private void load(List<ShardRange> ranges) throws IOException {
     int block = BlockChecksums.BLOCK_BYTES;
+    boolean loadsAll =
+        ranges.stream()
+            .allMatch(range -> range.length() == 0 || range.length() >= ReadAhead.LONG_SHARD_BYTES);
     var byContainer = new TreeMap<Integer, Set<ReadAhead>>();
     for (var range : ranges) {
       var found = index.find(range.key());
@@ -175,7 +180,7 @@ final class DiskReader {
       var file = log.file(container.getKey());
       if (file.isPresent()) {
         for (var run : ReadAhead.joined(container.getValue())) {
-          if (!container.getValue().contains(run)) {
+          if (loadsAll || !container.getValue().contains(run)) {
             file.get().readAhead(run.from(), run.to());
           }
         }
@@ -277,12 +282,23 @@ final class DiskReader {
   }
 
   ShardLabel label(ShardKey key) throws IOException {
-    return onReader(() -> attempt(key, (file, location) -> header(file, location, key).label()));
+    return onlyHeader(key).label();
   }
 
   BlockChecksums checksums(ShardKey key) throws IOException {
-    return onReader(
-        () -> attempt(key, (file, location) -> header(file, location, key).checksums()));
+    return onlyHeader(key).checksums();
+  }
+
+  private ContainerRecord.Shard onlyHeader(ShardKey key) throws IOException {
+    Use<ContainerRecord.Shard> read =
+        (file, location) -> {
+          // After a read of the previous shard, Linux would otherwise load this whole shard too.
+          if (location.shardBytes() >= LONG_READ_BYTES) {
+            file.readAhead(location.position().offset(), location.bodyOffset());
+          }
+          return header(file, location, key);
+        };
+    return onReader(() -> attempt(key, read));
   }
 
   List<StoredShard> list(Optional<ShardKey> after, int limit) throws IOException {

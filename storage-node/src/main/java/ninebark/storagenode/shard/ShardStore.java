@@ -292,14 +292,26 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   public ShardAppend append(
       ShardLabel label, MemorySegment bytes, WriteBatch batch, Deadline deadline)
       throws IOException {
+    var request = appendRequest(label, bytes);
+    queue.put(request, batch, deadline);
+    return request.completion();
+  }
+
+  @Override
+  public void appendAll(List<NewShard> shards, Deadline deadline, Consumer<ShardAppend> queued)
+      throws IOException {
+    var requests = shards.stream().map(one -> appendRequest(one.label(), one.bytes())).toList();
+    queue.putAll(requests, deadline);
+    requests.forEach(request -> queued.accept(request.completion()));
+  }
+
+  private WriteRequest appendRequest(ShardLabel label, MemorySegment bytes) {
     if (bytes.byteSize() != label.shardBytes()) {
       throw new IllegalArgumentException(
           "shard: the label gives " + label.shardBytes() + " bytes, found " + bytes.byteSize());
     }
     var record = new ContainerRecord.Shard(label, BlockChecksums.of(bytes));
-    var completion = new WriteRequest.Completion(id());
-    queue.put(new WriteRequest.Append(record, bytes, completion), batch, deadline);
-    return completion;
+    return new WriteRequest.Append(record, bytes, new WriteRequest.Completion(id()));
   }
 
   @Override

@@ -30,7 +30,8 @@ public record ShardStoreConfig(
    *     ones are deleted sooner, long ones are fewer files
    * @param preallocationBytes blocks are allocated in steps of this size, so that a sync changes
    *     neither the length of the file nor the allocation map each time
-   * @param commitBytes the most bytes of one sync; limits how long the first of them waits
+   * @param commitBytes the most bytes of one sync; limits how long the first of them waits, and
+   *     leaves room for a whole batch of a rebuild
    * @param replayBytes the list of shards is flushed after so many bytes, of which each record
    *     counts 128 KiB more, so that a start after a crash reads few records
    * @param readerThreads the most reads at the same time; a stalled disk blocks no more threads
@@ -41,7 +42,7 @@ public record ShardStoreConfig(
       long commitBytes,
       long replayBytes,
       int readerThreads) {
-    static final Internal DEFAULT = new Internal(256L << 20, 8L << 20, 8L << 20, 256L << 20, 4);
+    static final Internal DEFAULT = new Internal(256L << 20, 8L << 20, 40L << 20, 256L << 20, 4);
   }
 
   public static final ShardStoreConfig DEFAULT =

@@ -71,6 +71,21 @@ final class WriteQueue {
     }
   }
 
+  /** Adds requests that the writer takes together. Only the first of them waits for room. */
+  void putAll(List<WriteRequest> requests, Deadline deadline)
+      throws DiskOfflineException, DiskTimeoutException, InterruptedIOException {
+    lock.lock();
+    try {
+      put(requests.getFirst(), WriteBatch.ALONE, deadline);
+      for (var request : requests.subList(1, requests.size())) {
+        waitingBytes += request.bytes();
+        waiting.add(request);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Counts a request of a batch. Returns true if no more are expected. */
   private boolean completes(WriteBatch batch) {
     if (batch.size() <= 1) {

@@ -3,7 +3,6 @@ package ninebark.storagenode.task;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +21,6 @@ import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.ShardRange;
 import ninebark.storagenode.StoredShard;
-import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 
 /**
@@ -32,9 +30,6 @@ import ninebark.storagenode.file.Drive;
  * <p>Threads: safe for any number.
  */
 record BudgetedDisk(Execution execution, ShardDisk disk) implements ShardDisk {
-  /** A hint is not worth waiting for a slow node. */
-  private static final Duration HINT_TIMEOUT = Duration.ofSeconds(1);
-
   /**
    * Returns a function that finds these disks while they are online.
    *
@@ -65,15 +60,8 @@ record BudgetedDisk(Execution execution, ShardDisk disk) implements ShardDisk {
 
   @Override
   public void prefetch(List<ShardRange> ranges) {
-    if (execution.peers().place(id()).isEmpty()) {
-      disk.prefetch(ranges);
-    } else if (ranges.size() > 1 && drive().deviceClass() == DeviceClass.HDD) {
-      try {
-        var hint = new DiskTask.Prefetch(ranges);
-        var _ = execution.peers().run(id(), hint, MemorySegment.NULL, Deadline.after(HINT_TIMEOUT));
-      } catch (IOException _) {
-        // The reads that follow report the failure.
-      }
+    if (ranges.size() > 1) {
+      execution.prefetch(id(), ranges);
     }
   }
 

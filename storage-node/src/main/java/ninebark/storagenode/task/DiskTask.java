@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -19,6 +20,7 @@ import ninebark.storagenode.ShardMissingException;
 import ninebark.storagenode.ShardRange;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.record.Since;
 import ninebark.storagenode.stripe.PackOrder;
 
 /**
@@ -315,9 +317,93 @@ public sealed interface DiskTask<R extends DiskTask.Result> {
       UNVERIFIABLE,
       /** The result failed its verification. */
       CONTRADICTED,
-      SOURCES_FAILED
+      SOURCES_FAILED;
+
+      public boolean isWritten() {
+        return this == WRITTEN || this == WRITTEN_UNVERIFIED;
+      }
     }
   }
+
+  /**
+   * Reconstructs many shards for the disks of one node, as {@link BatchRebuild} explains. A node of
+   * release 0.3.0 answers that it does not know this task, which then runs in the gateway.
+   */
+  @Since(4)
+  record Rebuild(List<LostShard> shards) implements DiskTask<Rebuilt> {
+    /**
+     * The most bytes of the new shards. A hard disk writes them in ten times the time of a sync.
+     */
+    public static final int MAX_BYTES = 32 << 20;
+
+    public Rebuild {
+      shards = List.copyOf(shards);
+    }
+
+    @Override
+    public Class<Rebuilt> resultType() {
+      return Rebuilt.class;
+    }
+
+    @Override
+    public Set<DiskId> otherDisks() {
+      var disks = new LinkedHashSet<DiskId>();
+      shards.forEach(lost -> disks.addAll(lost.holders.values()));
+      return disks;
+    }
+  }
+
+  /**
+   * A shard of a {@link Rebuild}.
+   *
+   * @param holders the disks of the sources and of the witness, by shard
+   * @param witness empty if no further shard can be read
+   */
+  record LostShard(
+      ShardKey key,
+      DiskId target,
+      Scheme scheme,
+      int shardBytes,
+      Map<Integer, DiskId> holders,
+      Optional<Integer> witness) {
+    public LostShard {
+      holders = Collections.unmodifiableMap(new TreeMap<>(holders));
+    }
+
+    /** Returns a copy of the holders without the witness. */
+    NavigableMap<Integer, DiskId> sources() {
+      var sources = new TreeMap<>(holders);
+      witness.ifPresent(sources::remove);
+      return sources;
+    }
+
+    ShardKey sibling(int shard) {
+      return new ShardKey(key.group(), key.stripe(), shard);
+    }
+  }
+
+  /**
+   * @param outcomes by position in the task's list, without the shards that are still missing
+   */
+  @Since(4)
+  record Rebuilt(Map<Integer, Reconstructed.Outcome> outcomes) implements Result {}
+
+  /** Returns the label and the checksums of a shard. */
+  @Since(4)
+  record ReadHeader(ShardKey key) implements ForPeer<Header> {
+    @Override
+    public Class<Header> resultType() {
+      return Header.class;
+    }
+
+    @Override
+    public int outputBytes() {
+      return 0;
+    }
+  }
+
+  @Since(4)
+  record Header(ShardLabel label, Checksums checksums) implements Result {}
 
   /**
    * The two equations of a reconstruction. The first computes the target from the basis. The second

@@ -18,9 +18,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.locks.LockSupport;
 import ninebark.erasure.ShardSet;
 import ninebark.storagenode.BlockChecksums;
 import ninebark.storagenode.DiskId;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.StoredShard;
@@ -48,10 +50,44 @@ import ninebark.storagenode.task.DiskTask.Reconstructed.Outcome;
 record Reconstruction(Execution execution) {
   private static final int BLOCK_BYTES = BlockChecksums.BLOCK_BYTES;
 
+  /** After so many blocks, a virtual thread lets requests have its carrier thread. */
+  private static final int BLOCKS_PER_TURN = 16;
+
   /** One block for each source that another node adds up, or that the stripe does not store. */
   private static final MemorySegment ZEROS = Arena.global().allocate(BLOCK_BYTES, 64);
 
   DiskTask.Reconstructed reconstruct(DiskTask.Reconstruct task)
+      throws IOException, InterruptedException {
+    var label = task.label();
+    try (var memory = execution.runner().resultMemory.take(pages(label.shardBytes()))) {
+      // Aligned so that a disk can write a long shard without a copy.
+      var shard = memory.allocate(label.shardBytes(), DiskFile.PAGE_BYTES);
+      var result = compute(task, shard, false);
+      if (!result.outcome().isWritten()) {
+        return result;
+      }
+      claim(label.key());
+      try {
+        if (!isNeeded(task)) {
+          return ended(Outcome.NOT_NEEDED);
+        }
+        execution.write(execution.ownDisk(), label, shard);
+        return result;
+      } finally {
+        execution.runner().writing.remove(label.key());
+      }
+    }
+  }
+
+  /**
+   * Computes and verifies a shard. Returns the result that the task has once it is written.
+   *
+   * @param isPrefetched true if the sources are probably in the page cache. If there is a witness,
+   *     short ones are then taken from there directly, which saves most of their CPU time. Damage
+   *     in them contradicts the checksums of the witness instead of their own
+   */
+  DiskTask.Reconstructed compute(
+      DiskTask.Reconstruct task, MemorySegment shard, boolean isPrefetched)
       throws IOException, InterruptedException {
     var label = task.label();
     var ownChecksums =
@@ -62,11 +98,14 @@ record Reconstruction(Execution execution) {
     if (!isVerified && !task.mayBeUnverified()) {
       return ended(Outcome.UNVERIFIABLE);
     }
-    var terms = new Terms(equations(task), task.sources());
-    try (var memory =
-        execution.runner().writeMemory.take(terms.memoryBytes() + pages(label.shardBytes()))) {
-      // Aligned so that a disk can write a long shard without a copy.
-      var shard = memory.allocate(label.shardBytes(), DiskFile.PAGE_BYTES);
+    var terms =
+        new Terms(
+            equations(task),
+            task.sources(),
+            isPrefetched
+                && task.witness().isPresent()
+                && label.shardBytes() < ReadAhead.LONG_SHARD_BYTES);
+    try (var memory = execution.runner().writeMemory.take(terms.memoryBytes())) {
       var sum = terms.addUp(shard, true, memory);
       if (!sum.faults().isEmpty()) {
         return new DiskTask.Reconstructed(Outcome.SOURCES_FAILED, sum.faults());
@@ -82,16 +121,13 @@ record Reconstruction(Execution execution) {
               .isPresent()) {
         return ended(Outcome.CONTRADICTED);
       }
-      if (!writeIfNeeded(task, shard)) {
-        return ended(Outcome.NOT_NEEDED);
-      }
       return ended(isVerified ? Outcome.WRITTEN : Outcome.WRITTEN_UNVERIFIED);
     }
   }
 
   DiskTask.PartialSum addUp(DiskTask.AddUp task, MemorySegment output)
       throws IOException, InterruptedException {
-    var terms = new Terms(task.equations(), task.sources());
+    var terms = new Terms(task.equations(), task.sources(), false);
     var runner = execution.runner();
     var pool = terms.byPeer.isEmpty() ? runner.readMemory : runner.relayMemory;
     try (var memory = pool.take(terms.memoryBytes())) {
@@ -135,31 +171,25 @@ record Reconstruction(Execution execution) {
   }
 
   /**
-   * Writes the shard unless the disk has a readable one. Another process may have repaired it since
-   * this task was planned, and no other reconstruction can come between the check and the write.
+   * Keeps other reconstructions from coming between {@link #isNeeded} and the write. The caller
+   * removes the key from {@link TaskRunner#writing} afterwards.
    */
-  private boolean writeIfNeeded(DiskTask.Reconstruct task, MemorySegment shard)
-      throws IOException, InterruptedException {
-    var key = task.label().key();
+  void claim(ShardKey key) throws IOException {
     if (!execution.runner().writing.add(key)) {
       throw new IOException("shard " + key + " is being written by another repair");
     }
-    try {
-      var checks = new ShardChecks(execution);
-      if (checks.isReadable(key, task.label().shardBytes())
-          && (task.wrongSignature().isEmpty()
-              || task.wrongSignature().get()
-                  != checks.signature(new StoredShard(key, task.label().shardBytes())))) {
-        return false;
-      }
-      execution.write(execution.ownDisk(), task.label(), shard);
-      return true;
-    } finally {
-      execution.runner().writing.remove(key);
-    }
   }
 
-  private static long pages(int bytes) {
+  /** Returns false if another process has repaired the shard since this task was planned. */
+  boolean isNeeded(DiskTask.Reconstruct task) throws IOException, InterruptedException {
+    var stored = new StoredShard(task.label().key(), task.label().shardBytes());
+    var checks = new ShardChecks(execution);
+    return !checks.isReadable(stored.key(), stored.shardBytes())
+        || (task.wrongSignature().isPresent()
+            && task.wrongSignature().get() == checks.signature(stored));
+  }
+
+  static long pages(int bytes) {
     return (long) Math.ceilDiv(bytes, DiskFile.PAGE_BYTES) * DiskFile.PAGE_BYTES;
   }
 
@@ -191,13 +221,10 @@ record Reconstruction(Execution execution) {
 
   private record ReceivedSum(MemorySegment bytes, DiskTask.Checksums ofWitness) {}
 
-  private interface Fetch {
-    void run() throws IOException, InterruptedException;
-  }
-
   /** Some sources of a shard: those that this process reads, and those that its peers add up. */
   private final class Terms {
     private final DiskTask.Equations equations;
+    private final boolean usesCache;
     private final Map<Integer, DiskId> own = new TreeMap<>();
 
     /** The sources of each other AZ, and of each other node in this AZ. */
@@ -208,8 +235,9 @@ record Reconstruction(Execution execution) {
     private final Map<Integer, DiskTask.Fault> faults = new ConcurrentSkipListMap<>();
     private final Queue<PeerUnreachableException> unreachable = new ConcurrentLinkedQueue<>();
 
-    Terms(DiskTask.Equations equations, Map<Integer, DiskId> sources) {
+    Terms(DiskTask.Equations equations, Map<Integer, DiskId> sources, boolean usesCache) {
       this.equations = equations;
+      this.usesCache = usesCache;
       sources.forEach(
           (shard, disk) ->
               execution
@@ -250,6 +278,9 @@ record Reconstruction(Execution execution) {
           checksum ^= other.ofWitness.blocks().get(block) ^ ofZeros.get(block);
         }
         checksums.add(checksum);
+        if (block % BLOCKS_PER_TURN == BLOCKS_PER_TURN - 1 && Thread.currentThread().isVirtual()) {
+          LockSupport.parkNanos(1);
+        }
       }
       return new DiskTask.PartialSum(new DiskTask.Checksums(checksums), Map.of());
     }
@@ -283,7 +314,9 @@ record Reconstruction(Execution execution) {
             var into = memory.allocate(equations.shardBytes(), DiskFile.PAGE_BYTES);
             var key = new ShardKey(target.group(), target.stripe(), shard);
             read.put(shard, into);
-            fetches.add(() -> fetch(Set.of(shard), () -> execution.read(disk, key, into)));
+            if (!usesCache || !execution.readCached(disk, key, into)) {
+              fetches.add(() -> fetch(Set.of(shard), () -> execution.read(disk, key, into)));
+            }
           });
       for (var sources : byPeer.values()) {
         var into = memory.allocate(equations.shardBytes(), DiskFile.PAGE_BYTES);
@@ -296,7 +329,7 @@ record Reconstruction(Execution execution) {
       }
     }
 
-    private void fetch(Set<Integer> shards, Fetch fetch) {
+    private void fetch(Set<Integer> shards, Execution.Step fetch) {
       try {
         fetch.run();
       } catch (PeerUnreachableException failure) {

@@ -76,6 +76,10 @@ final class ShardMemory {
     return new ShardMemory(limitBytes, stallTime, limitBytes);
   }
 
+  ShardMemory atLeast(long bytes) {
+    return new ShardMemory(Math.max(limitBytes, bytes), stallTime, stalledLimitBytes);
+  }
+
   /** Returns memory beside the heap, whose limit shows how much memory the process may use. */
   static ShardMemory percentOfHeap(int percent) {
     return new ShardMemory(

@@ -3,9 +3,11 @@ package ninebark.storagenode.task;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import ninebark.erasure.Codec;
 import ninebark.erasure.Codecs;
@@ -37,11 +39,20 @@ public final class TaskRunner implements DiskTasks {
   /** The shards that a task is about to write. */
   final Set<ShardKey> writing = ConcurrentHashMap.newKeySet();
 
+  /** The right of a batch to read, by the disk of its task. */
+  final Map<DiskId, Semaphore> batchTurns = new ConcurrentHashMap<>();
+
   // A task waits for the steps of its peers while it holds memory. With one pool, the tasks of two
   // nodes could take all of it and wait for each other. So each level has a pool of its own.
 
-  /** For tasks that write. With the usual heap, this is room for three packs of eight shards. */
-  final ShardMemory writeMemory = ShardMemory.percentOfHeap(50);
+  /**
+   * For reconstructed shards until they are written: one batch is read while another is written.
+   */
+  final ShardMemory resultMemory =
+      ShardMemory.percentOfHeap(25).atLeast(2L * DiskTask.Rebuild.MAX_BYTES + (4 << 20));
+
+  /** For the sources of tasks that write. With the usual heap, this is room for two packs. */
+  final ShardMemory writeMemory = ShardMemory.percentOfHeap(25);
 
   /**
    * For partial sums that wait for other nodes of this AZ. A node could ask for many that wait for
@@ -125,6 +136,8 @@ public final class TaskRunner implements DiskTasks {
             }
             case DiskTask.Reconstruct reconstruct ->
                 new Reconstruction(execution).reconstruct(reconstruct);
+            case DiskTask.Rebuild(var shards) -> new BatchRebuild(execution).rebuild(shards);
+            case DiskTask.ReadHeader(var key) -> execution.header(execution.ownDisk(), key);
             case DiskTask.AddUp addUp -> new Reconstruction(execution).addUp(addUp, output);
           };
       return task.resultType().cast(result);

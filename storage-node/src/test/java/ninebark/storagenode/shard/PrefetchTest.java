@@ -3,15 +3,59 @@ package ninebark.storagenode.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.ReadAhead;
+import ninebark.storagenode.ShardAppend;
+import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardRange;
 import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.task.DiskTask;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class PrefetchTest {
   private static final int SHARD_BYTES = 50_000;
+
+  @Test
+  void the_batch_of_a_rebuild_takes_one_sync_and_its_long_shards_are_loaded_even_alone()
+      throws Exception {
+    assertThat(ShardStoreConfig.DEFAULT.internal().commitBytes())
+        .isGreaterThan(DiskTask.Rebuild.MAX_BYTES + (1L << 20));
+    var disk = new SimulatedDisk(1, ShardStoreConfig.DEFAULT);
+    disk.files.setDeviceClass(DeviceClass.HDD);
+    disk.loseIndexAndOpen();
+    disk.put(99, SHARD_BYTES);
+    int length = ReadAhead.LONG_SHARD_BYTES;
+    var bytes = Arena.ofAuto().allocate(length);
+    var deadline = Deadline.after(Duration.ofMinutes(1));
+    var appends = new ArrayList<ShardAppend>();
+    int syncsBefore = disk.files.syncs();
+
+    disk.store.appendAll(
+        IntStream.range(0, 8)
+            .mapToObj(number -> new ShardDisk.NewShard(SimulatedDisk.label(number, length), bytes))
+            .toList(),
+        deadline,
+        appends::add);
+    appends.getLast().awaitDurable(deadline);
+    assertThat(disk.files.syncs()).isEqualTo(syncsBefore + 1);
+
+    disk.files.readAheads.clear();
+    disk.store.prefetch(
+        List.of(
+            new ShardRange(SimulatedDisk.key(0), 0, length),
+            new ShardRange(SimulatedDisk.key(7), 0, 0)));
+    disk.store.close();
+    assertThat(disk.files.readAheads)
+        .map(run -> (run.to() - run.from()) / length)
+        .containsExactly(1, 0);
+  }
 
   @ParameterizedTest
   @EnumSource(DeviceClass.class)
