@@ -62,7 +62,11 @@ public record DurabilitySources(
         map.get(),
         scrubber.statistics().failureStatistics(),
         Rebuilds.of(map.get(), disks::status, scrubber.statistics().rebuilds())
-            .withShards(scrubber.check().storedShardCount()),
+            .withShards(scrubber.check().storedShardCount())
+            .withCountedShare(scrubber.repair().config().countedShare())
+            .withCores(
+                Runtime.getRuntime().availableProcessors(),
+                map.get().groups().stream().mapToInt(group -> group.scheme().k()).max().orElse(1)),
         delays.grace,
         actualScrubInterval(),
         scrubber.repair().status().openByRemainingRedundancy(),

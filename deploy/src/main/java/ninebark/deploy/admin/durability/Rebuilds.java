@@ -24,8 +24,13 @@ import ninebark.storagenode.planner.RebuildRate;
  *
  * @param disks the physical drives, without disks that have failed or are retiring
  * @param measured the last measured rebuild of each device class that had one
+ * @param countedShare the part of the rates that long pauses for clients or few cores leave
  */
-record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
+record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured, double countedShare) {
+  Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
+    this(disks, measured, 1);
+  }
+
   /**
    * @param label the disk's device class in the cluster map
    * @param bytes the data that a rebuild of the disk writes
@@ -74,10 +79,14 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
   private static final double TYPICAL_FILL = 0.05;
 
   /**
-   * The least time in which hard disks rebuild a shard, however short it is: two seeks. It limits a
-   * measured rate, because that rebuild may have had longer shards than the disks have now.
+   * The least time in which hard disks rebuild a shard, however short it is, once a turnover has
+   * scattered the shards: one seek. It limits a measured rate, because that rebuild may have had
+   * longer shards than the disks have now.
    */
-  private static final double HDD_SECONDS_PER_SHARD = 0.016;
+  private static final double HDD_SECONDS_PER_SHARD = 0.008;
+
+  /** The bytes that a core of 2 GHz reads, verifies and decodes in a second. */
+  private static final double SOURCE_BYTES_PER_CORE_SECOND = 700e6;
 
   /** Packs are rarely quite full, so a rate above this share needs no explanation. */
   private static final double NOTABLE_SHARE = 0.9;
@@ -120,12 +129,24 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
                         disk.freeBytes,
                         Math.round(perByte * (double) disk.bytes)))
             .toList(),
-        measured);
+        measured,
+        countedShare);
+  }
+
+  Rebuilds withCountedShare(double share) {
+    return new Rebuilds(disks, measured, share);
+  }
+
+  /** Limits an assumed rate to what these cores can compute from so many sources for each shard. */
+  Rebuilds withCores(int coreCount, int sourceCount) {
+    double rate = coreCount * SOURCE_BYTES_PER_CORE_SECOND / sourceCount;
+    double share = Math.min(1, rate / MissingTime.assumedBytesPerSecond(slowestKind()));
+    return isMeasured() ? this : withCountedShare(countedShare * share);
   }
 
   /** Returns the same disks without free space. */
   Rebuilds whenFull() {
-    return new Rebuilds(disks.stream().map(Disk::whenFull).toList(), measured);
+    return new Rebuilds(disks.stream().map(Disk::whenFull).toList(), measured, countedShare);
   }
 
   /** Returns the disks that hold stripes of a kind. */
@@ -134,7 +155,8 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
         disks.stream()
             .filter(disk -> kind.deviceClass().isEmpty() || disk.label.equals(kind.deviceClass()))
             .toList(),
-        measured);
+        measured,
+        countedShare);
   }
 
   /** Returns these disks and some more like the slowest, with the data spread over all. */
@@ -152,7 +174,7 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
             like.bytes - moved,
             like.freeBytes + moved,
             like.shardCount * disks.size() / Math.max(1, count));
-    return new Rebuilds(Collections.nCopies(count, each), measured);
+    return new Rebuilds(Collections.nCopies(count, each), measured, countedShare);
   }
 
   /**
@@ -234,10 +256,11 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
   }
 
   private double bytesPerSecond(Disk disk) {
-    return Math.min(
-        measuredRate(disk)
-            .orElse(disk.shareOfRate() * MissingTime.assumedBytesPerSecond(disk.deviceClass)),
-        seekLimit(disk));
+    return countedShare
+        * Math.min(
+            measuredRate(disk)
+                .orElse(disk.shareOfRate() * MissingTime.assumedBytesPerSecond(disk.deviceClass)),
+            seekLimit(disk));
   }
 
   /** A rebuild that many drives have shared does not show how fast a single new drive fills. */
@@ -249,7 +272,7 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
             .map(found -> isTakenOver ? found : Math.min(found, model))
             .orElse(disk.shareOfRate() * model);
     double writers = Math.max(1, model / MissingTime.assumedBytesPerSecond(disk.deviceClass));
-    return Math.min(rate, writers * seekLimit(disk));
+    return countedShare * Math.min(rate, writers * seekLimit(disk));
   }
 
   private Optional<Double> measuredRate(Disk disk) {

@@ -18,6 +18,7 @@ import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.AllBuckets;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.scrubber.repair.RepairConfig;
 import ninebark.scrubber.state.FailureStatistics;
 import ninebark.scrubber.state.MeasuredRebuild;
 import ninebark.storagenode.ClusterMap;
@@ -97,6 +98,8 @@ class LargeDrivesTest {
         .isTrue();
   }
 
+  private RepairConfig repair = CONFIG.repair();
+  private int coreCount = 4;
   private long shardCount;
   private Duration timeInUploadCode = Duration.ofDays(1);
 
@@ -118,7 +121,10 @@ class LargeDrivesTest {
         new LiveClaims.Snapshot(
             map,
             FailureStatistics.none(Instant.EPOCH),
-            Rebuilds.of(map, _ -> status, measured).withShards(shardCount),
+            Rebuilds.of(map, _ -> status, measured)
+                .withShards(shardCount)
+                .withCountedShare(repair.countedShare())
+                .withCores(coreCount, 10),
             CONFIG.repair().grace(),
             CONFIG.scrub().interval(drive.deviceClass()),
             Map.of(),
@@ -229,7 +235,7 @@ class LargeDrivesTest {
     assertThat(filled(map, 80).view().text(false)).contains("first 100 days, RS(6,3)");
     shardCount = 12 * 200_000_000L;
     assertThat(nines(map)).isLessThan(late - 2);
-    assertThat(filled(map, 80).status().rebuildTime()).isGreaterThan(Duration.ofDays(36));
+    assertThat(filled(map, 80).status().rebuildTime()).isGreaterThan(Duration.ofDays(21));
   }
 
   @Test
@@ -249,8 +255,8 @@ class LargeDrivesTest {
     assertThat(nines(flash)).isEqualTo(onFlash);
     assertThat(filled(map, 80).view().text(false))
         .contains(
-            "12.8 TB at 26.2 MB/s (assumed for shards of 839 kB on average)",
-            "16 TB at 26.2 MB/s (assumed for shards of 839 kB on average)");
+            "12.8 TB at 65.5 MB/s (assumed for shards of 839 kB on average)",
+            "16 TB at 65.5 MB/s (assumed for shards of 839 kB on average)");
   }
 
   @Test
@@ -258,7 +264,23 @@ class LargeDrivesTest {
     shardCount = 14 * 1_000_000L;
     assertThat(filled(drives(14, DeviceClass.HDD, 16), 1).view().text(false))
         .containsPattern("Now, .*assumed for shards of 160 kB")
-        .containsPattern("When full, .* at 5\\d.\\d MB/s \\(assumed\\)");
+        .containsPattern("When full, .* at 1[34]\\d MB/s \\(assumed\\)");
+  }
+
+  @Test
+  void longer_pauses_for_clients_than_the_margin_covers_lower_the_rate() throws Exception {
+    repair = new RepairConfig(repair.grace(), 10, 4, 10, repair.internal());
+    assertThat(filled(drives(8, DeviceClass.HDD, 16), 80).view().text(false))
+        .contains("at 30 MB/s");
+  }
+
+  @Test
+  void a_single_core_limits_the_rate_until_one_is_measured() throws Exception {
+    var map = drives(14, DeviceClass.HDD, 16);
+    coreCount = 1;
+    assertThat(filled(map, 80).view().text(false)).contains("at 70 MB/s (assumed)");
+    measure(90);
+    assertThat(filled(map, 80).view().text(false)).contains("at 90 MB/s (measured)");
   }
 
   private double nines(ClusterMap map) {
