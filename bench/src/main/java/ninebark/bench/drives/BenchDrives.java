@@ -32,9 +32,10 @@ import picocli.CommandLine.Spec;
     },
     footer = {
       "",
-      "Rows: put- and get-64k, -256k, -1m and -16m; rebuild-64k, -256k and -16m;",
+      "Rows: put- and get-64k, -256k, -1m and -16m; rebuild-, rebuild-turned- and",
+      "rebuild-spread-500k, -8m and -19m;",
       "rebuild-beside-clients-256k; space-20k, -100k and -1m; scrubbing, re-encoding, compaction,",
-      "rebalancing. Downloads, rebuilds and space are measured after re-encoding.",
+      "rebalancing. Downloads and space are measured after re-encoding.",
       "",
       "With --turnovers, the exit code is 1 unless the plan is right within a factor of two."
     })

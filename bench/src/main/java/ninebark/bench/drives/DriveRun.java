@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.function.ToLongFunction;
 import ninebark.bench.client.Request;
 import ninebark.bench.drives.DriveClients.ObjectSet;
@@ -23,9 +24,15 @@ final class DriveRun {
   /** The names of all rows, in the order of the table. */
   static final List<String> ROWS =
       List.of(
-          "rebuild-64k",
-          "rebuild-256k",
-          "rebuild-16m",
+          "rebuild-500k",
+          "rebuild-8m",
+          "rebuild-19m",
+          "rebuild-turned-500k",
+          "rebuild-turned-8m",
+          "rebuild-turned-19m",
+          "rebuild-spread-500k",
+          "rebuild-spread-8m",
+          "rebuild-spread-19m",
           "rebuild-beside-clients-256k",
           "get-64k",
           "get-256k",
@@ -44,6 +51,11 @@ final class DriveRun {
           "rebalancing");
 
   private static final List<String> SIZES = List.of("64k", "256k", "1m", "16m");
+
+  /** With {@link #FIXED_CODE}, these objects have shards of 100 KiB, 1.6 MiB and 3.8 MiB. */
+  private static final List<String> REBUILT_SIZES = List.of("500k", "8m", "19m");
+
+  private static final String FIXED_CODE = "classes: {STANDARD: {scheme: \"RS(5,3)\"}}\n";
   private static final int MEASURED_REQUESTS = 600;
   private static final int MEASURED_SECONDS = 10;
   private static final int MAX_OBJECTS = 4096;
@@ -99,6 +111,9 @@ final class DriveRun {
           measureObjects(size);
         }
       }
+      for (var size : REBUILT_SIZES) {
+        measureRebuilds(size);
+      }
       if (wants("space-.*")) {
         measureSpace();
       }
@@ -139,13 +154,11 @@ final class DriveRun {
     if (wants("get-" + size)) {
       measureRequests("get-" + size, objects.gets(), objects);
     }
-    if (wants("rebuild-" + size)) {
-      measureRebuild("rebuild-" + size, Optional.empty());
-    }
     if (wants("rebuild-beside-clients-" + size)) {
       settle();
       measureRebuild(
           "rebuild-beside-clients-" + size,
+          replaceDrive(DRIVES - 1),
           Optional.of(new SteadyReads(drives, clients(), objects)));
     }
   }
@@ -158,15 +171,67 @@ final class DriveRun {
     report(row, drives.work().since(start).perRequest(requests.size(), objects.objectBytes()));
   }
 
-  private void measureRebuild(String row, Optional<SteadyReads> reads)
-      throws IOException, InterruptedException {
-    var disk = drives.mountPoints().get(DRIVES - 1);
-    long lostBytes = server().heldBytes().get(disk);
+  /** Measures rebuilds of objects as they were uploaded, without re-encoding. */
+  private void measureRebuilds(String size) throws IOException, InterruptedException {
+    var objects = objects("STANDARD", size, dataBytes);
+    if (wants("rebuild-(turned-)?" + size)) {
+      createStore(DRIVES, NO_GRACE + FIXED_CODE);
+      clients().send(objects.puts());
+      settle();
+      measureRebuild("rebuild-" + size, replaceDrive(DRIVES - 1), Optional.empty());
+    }
+    if (wants("rebuild-turned-" + size)) {
+      // One source has been rebuilt itself, and all have holes.
+      settle();
+      drives.setDelays(false);
+      var random = new Random(1);
+      for (int half = 0; half < 2; half++) {
+        clients().send(objects.puts().stream().filter(_ -> random.nextBoolean()).toList());
+      }
+      settle();
+      measureRebuild("rebuild-turned-" + size, replaceDrive(DRIVES - 2), Optional.empty());
+    }
+    if (wants("rebuild-spread-" + size)) {
+      createStore(DRIVES + 1, NO_SCRUB + FIXED_CODE);
+      clients().send(objects.puts());
+      settle();
+      var loss = loss(DRIVES);
+      var disk = drives.mountPoints().get(DRIVES);
+      await("the release of a disk", () -> server().release(disk));
+      server().fail(disk);
+      measureRebuild("rebuild-spread-" + size, loss, Optional.empty());
+    }
+  }
+
+  /** The bytes of shards on a lost drive, and on all others. */
+  private record Loss(long lostBytes, long keptBytes) {}
+
+  private Loss loss(int drive) throws IOException, InterruptedException {
+    long lostBytes = server().heldBytes().get(drives.mountPoints().get(drive));
+    return new Loss(lostBytes, heldBytes() - lostBytes);
+  }
+
+  private Loss replaceDrive(int drive) throws IOException, InterruptedException {
+    var loss = loss(drive);
+    var disk = drives.mountPoints().get(drive);
     await("the release of a disk", () -> server().release(disk));
     drives.evict();
     drives.erase(disk);
+    return loss;
+  }
+
+  private static Duration serverCpuTime() {
+    return ProcessHandle.current()
+        .descendants()
+        .flatMap(process -> process.info().totalCpuDuration().stream())
+        .reduce(Duration.ZERO, Duration::plus);
+  }
+
+  private void measureRebuild(String row, Loss loss, Optional<SteadyReads> reads)
+      throws IOException, InterruptedException {
     var start = reads.isPresent() ? readUntilWritten(reads.get()) : awaitReading();
     var slowdown = new DoubleSummaryStatistics();
+    var cpuBefore = serverCpuTime();
     long rebuiltBytes;
     DriveWork work;
     do {
@@ -175,10 +240,19 @@ final class DriveRun {
       } else {
         Thread.sleep(POLL_INTERVAL);
       }
-      rebuiltBytes = server().heldBytes().getOrDefault(disk, 0L);
+      var held = server().heldBytes();
+      rebuiltBytes =
+          drives.mountPoints().stream()
+                  .limit(DRIVES)
+                  .mapToLong(disk -> held.getOrDefault(disk, 0L))
+                  .sum()
+              - loss.keptBytes;
       work = drives.work().since(start);
-    } while (rebuiltBytes < lostBytes * 0.98 && work.seconds() < MEASURED_SECONDS);
-    report(row, work.asRebuild(rebuiltBytes) + (reads.isPresent() ? describe(slowdown) : ""));
+    } while (rebuiltBytes < loss.lostBytes * 0.98 && work.seconds() < 2 * MEASURED_SECONDS);
+    report(
+        row,
+        work.asRebuild(rebuiltBytes, serverCpuTime().minus(cpuBefore))
+            + (reads.isPresent() ? describe(slowdown) : ""));
   }
 
   private void measureSpace() throws IOException, InterruptedException {

@@ -35,5 +35,8 @@ public interface DriveServer {
   /** Asks the server to release a disk for replacement. Returns true once its files are closed. */
   boolean release(Path disk) throws IOException, InterruptedException;
 
+  /** Gives a disk up, so that the other disks take over its shards. */
+  void fail(Path disk) throws IOException, InterruptedException;
+
   void stop() throws IOException, InterruptedException;
 }

@@ -1,5 +1,6 @@
 package ninebark.bench.drives;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
@@ -72,14 +73,15 @@ record DriveWork(double seconds, List<Counters> drives) {
         count * objectBytes / 1e6 / seconds);
   }
 
-  /** Describes a rebuild by the time of its busiest drive, and by the clock. */
-  String asRebuild(long rebuiltBytes) {
+  /** Describes a rebuild by the time of its busiest drive, by the clock and by CPU time. */
+  String asRebuild(long rebuiltBytes, Duration cpuTime) {
     double busiest = drives.stream().mapToDouble(Counters::busySeconds).max().orElseThrow();
     return String.format(
         Locale.ROOT,
-        "**%.1f MB/s** of the busiest drive, which is %.0f %% busy; %.1f MB/s by the clock",
+        "**%.1f MB/s** of the busiest drive, which is %.0f %% busy; %.1f MB/s by the clock; %.1f CPU s per GB",
         rebuiltBytes / 1e6 / busiest,
         100 * busiest / seconds,
-        rebuiltBytes / 1e6 / seconds);
+        rebuiltBytes / 1e6 / seconds,
+        (double) cpuTime.toNanos() / rebuiltBytes);
   }
 }

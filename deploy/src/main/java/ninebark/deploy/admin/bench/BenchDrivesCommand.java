@@ -189,6 +189,11 @@ public final class BenchDrivesCommand extends BenchDrives {
     }
 
     @Override
+    public void fail(Path folder) throws IOException, InterruptedException {
+      var _ = admin.command("/disks/fail", Map.of("disk", folder.toString()));
+    }
+
+    @Override
     public void stop() throws IOException, InterruptedException {
       store.stopAll();
     }
