@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import ninebark.erasure.Codec;
@@ -296,6 +297,30 @@ class RebuildTest {
     var singles = new AtomicInteger();
     rebuild(observed(task -> singles.addAndGet(task instanceof DiskTask.Reconstruct ? 1 : 0)));
     assertThat(singles).as("repairs after a batch was given up").hasValue(0);
+  }
+
+  @Test
+  void a_batch_that_waits_for_a_source_blocks_no_other_and_writes_nothing_twice() throws Exception {
+    fillSmallCluster();
+    int lostCount = shardsOf(0).size();
+    lose(0, _ -> true);
+    var running = new AtomicReference<DiskTask.Rebuild>();
+    var appendCount = new AtomicInteger();
+    var blockedCounts = new ConcurrentLinkedQueue<Integer>();
+    nodes.cluster.listener =
+        (call, _, key) -> {
+          appendCount.addAndGet(call.equals("append") ? 1 : 0);
+          var batch = running.get();
+          if (batch != null
+              && call.equals("attests")
+              && key.stripe().equals(batch.shards().getLast().key().stripe())) {
+            running.set(null);
+            blockedCounts.add(batch.shards().size() - nodes.run(disk(0), batch).outcomes().size());
+          }
+        };
+    rebuild(observed(task -> running.set(task instanceof DiskTask.Rebuild batch ? batch : null)));
+    assertThat(blockedCounts).containsOnly(0);
+    assertThat(appendCount).hasValue(lostCount);
   }
 
   private interface Observer {

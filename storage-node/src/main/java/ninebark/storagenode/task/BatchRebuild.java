@@ -56,7 +56,7 @@ final class BatchRebuild {
    */
   private record Item(int number, LostShard lost, MemorySegment bytes) {}
 
-  private record Computed(Item item, ShardDisk.NewShard shard, Outcome outcome) {}
+  private record Computed(Item item, DiskTask.Reconstruct task, Outcome outcome) {}
 
   private final Execution execution;
   private final TaskRunner runner;
@@ -104,6 +104,10 @@ final class BatchRebuild {
   private void computeInTurn(List<List<Item>> steps) throws IOException, InterruptedException {
     var turn = runner.batchTurns.computeIfAbsent(execution.ownDisk(), _ -> new Semaphore(1, true));
     boolean hasTurn = turn.tryAcquire(TURN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+    if (!hasTurn) {
+      // The holder may never return, so later batches take turns without it.
+      runner.batchTurns.remove(execution.ownDisk(), turn);
+    }
     try {
       prefetch(steps.getFirst());
       for (int next = 1; next < steps.size(); next++) {
@@ -184,14 +188,7 @@ final class BatchRebuild {
     var reconstruction = new Reconstruction(execution.forDisk(lost.target()));
     var outcome = reconstruction.compute(task, item.bytes, true).outcome();
     if (outcome.isWritten()) {
-      reconstruction.claim(lost.key());
-      claimed.add(lost.key());
-      if (reconstruction.isNeeded(task)) {
-        computed.put(
-            item.number, new Computed(item, new ShardDisk.NewShard(label, item.bytes), outcome));
-      } else {
-        outcomes.put(item.number, Outcome.NOT_NEEDED);
-      }
+      computed.put(item.number, new Computed(item, task, outcome));
     }
   }
 
@@ -206,10 +203,28 @@ final class BatchRebuild {
     Execution.stopIfInterrupted();
   }
 
+  /** Claims the shards only now, so that a stalled source keeps no other repair from writing. */
   private void write(DiskId target, List<Computed> shards)
       throws IOException, InterruptedException {
-    execution.write(target, shards.stream().map(Computed::shard).toList());
-    shards.forEach(one -> outcomes.put(one.item.number, one.outcome));
+    var reconstruction = new Reconstruction(execution.forDisk(target));
+    var needed = new ArrayList<Computed>();
+    for (var one : shards) {
+      reconstruction.claim(one.item.lost.key());
+      claimed.add(one.item.lost.key());
+      if (reconstruction.isNeeded(one.task)) {
+        needed.add(one);
+      } else {
+        outcomes.put(one.item.number, Outcome.NOT_NEEDED);
+      }
+    }
+    if (!needed.isEmpty()) {
+      execution.write(
+          target,
+          needed.stream()
+              .map(one -> new ShardDisk.NewShard(one.task.label(), one.item.bytes))
+              .toList());
+      needed.forEach(one -> outcomes.put(one.item.number, one.outcome));
+    }
   }
 
   private void attempt(Execution.Step step) {

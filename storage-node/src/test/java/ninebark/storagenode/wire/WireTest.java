@@ -72,6 +72,7 @@ import ninebark.storagenode.stripe.StripeStore;
 import ninebark.storagenode.stripe.TestCluster;
 import ninebark.storagenode.task.DiskTask;
 import ninebark.storagenode.task.PeerUnreachableException;
+import ninebark.storagenode.task.TaskRunner;
 import ninebark.storagenode.trace.SampledRequest;
 import ninebark.storagenode.trace.Step;
 import ninebark.storagenode.trace.Trace;
@@ -527,6 +528,19 @@ class WireTest {
     assertThat((long) registry.get("ninebark.node.sent.bytes").counter().count())
         .describedAs("nodes have sent shards to other nodes only")
         .isEqualTo(peerBytes("other") + peerBytes("same"));
+
+    var holders = new HashMap<>(sources);
+    holders.put(6, group.disks().get(6));
+    var lost =
+        new DiskTask.LostShard(
+            key, target.id(), label.scheme(), label.shardBytes(), holders, Optional.of(6));
+    // The gateway runs a batch itself if the node's release does not know the task.
+    for (var runner : List.of(tasks, new TaskRunner(disks::disk))) {
+      target.erase(List.of(key));
+      assertThat(runner.run(target.id(), new DiskTask.Rebuild(List.of(lost))).outcomes())
+          .isEqualTo(Map.of(0, DiskTask.Reconstructed.Outcome.WRITTEN));
+      assertThat(tasks.run(target.id(), new DiskTask.ReadChecksums(key))).isEqualTo(checksums);
+    }
 
     var other = new ShardKey(key.group(), new StripeId(1, 1), 7);
     assertThatThrownBy(() -> tasks.run(far, new DiskTask.Copy(target.id(), other, other)))
