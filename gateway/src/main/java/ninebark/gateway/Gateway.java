@@ -116,8 +116,8 @@ public final class Gateway implements Worker.Owner {
       Observers observers)
       throws IOException {
     var gateway = new Gateway(listen, certificates, config, store, observers);
-    gateway.keyMaintenance.start();
-    gateway.keyUses.start();
+    gateway.keyMaintenance.start(store.index().activity());
+    gateway.keyUses.start(store.index().activity());
     return gateway;
   }
 
@@ -169,7 +169,10 @@ public final class Gateway implements Worker.Owner {
             Cost.PER_CHANGE,
             KEY_USES_INTERVAL,
             () -> {
-              requests.identities.storeKeyUses();
+              // The keys of monitors and of other sites must not end a rest.
+              if (index.activity().withoutRest(KEY_USES_INTERVAL.multipliedBy(2)).isPositive()) {
+                requests.identities.storeKeyUses();
+              }
               return KEY_USES_INTERVAL;
             });
   }

@@ -91,7 +91,7 @@ final class InventoryWorker implements Worker.Owner, AutoCloseable {
    */
   void start(BooleanSupplier active) {
     isActive = active;
-    loop.start();
+    loop.start(index.activity());
   }
 
   /** Writes all inventories that are due. Those of large buckets go on beside the others. */

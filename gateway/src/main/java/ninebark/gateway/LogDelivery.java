@@ -73,11 +73,13 @@ final class LogDelivery implements Worker.Owner, AutoCloseable {
               deliver(delay);
               return INTERVAL;
             });
-    loop.start();
+    loop.start(writes.index().activity());
   }
 
   private void deliver(Duration age) throws IOException {
     var due = logs.take(clock.instant(), age);
+    logs.oldest()
+        .ifPresent(since -> loop.dueIn(Duration.between(clock.instant(), since.plus(age))));
     for (int i = 0; i < due.size(); i++) {
       try {
         deliver(due.get(i));

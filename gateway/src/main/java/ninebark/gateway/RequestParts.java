@@ -123,7 +123,13 @@ final class RequestParts {
     var audit = new RequestAudit(observers.audit());
     recorder =
         new RequestRecorder(
-            audit, bucketLogs, observers.traffic(), observers.tracer(), clock, meters);
+            audit,
+            bucketLogs,
+            observers.traffic(),
+            identities.activity(),
+            observers.tracer(),
+            clock,
+            meters);
     var services = services(audit);
     handlers = handlers(backend);
     pipeline =

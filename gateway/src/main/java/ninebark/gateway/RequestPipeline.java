@@ -34,6 +34,7 @@ import ninebark.gateway.protocol.request.RequestOrigin;
 import ninebark.gateway.protocol.request.Router;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.protocol.request.UnsupportedHeaders;
+import ninebark.gateway.record.AccessLog;
 import ninebark.gateway.record.AccessRecord;
 import ninebark.gateway.record.RequestRecorder;
 import ninebark.gateway.s3.RunningAuthorization;
@@ -45,7 +46,9 @@ import ninebark.gateway.s3.operation.Operation;
 import ninebark.gateway.s3.parameter.CorsHeaders;
 import ninebark.gateway.s3.parameter.LeadingSlashes;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
+import ninebark.gateway.s3.targets.ComparisonFormat;
 import ninebark.gateway.services.ServiceRequests;
+import ninebark.gateway.services.minio.MinioApi;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
@@ -192,7 +195,7 @@ final class RequestPipeline implements HttpService {
    * responses.
    */
   void serve(Exchange exchange, Handler handler, ErrorWriter errorWriter) {
-    var running = recorder.begin(exchange);
+    var running = recorder.begin(exchange, isMonitoring(exchange));
     var accessRecord = running.accessRecord();
     try {
       identities.requireRootKey();
@@ -214,6 +217,18 @@ final class RequestPipeline implements HttpService {
       rates.count(accessRecord.allowances, exchange.bytesIn() + exchange.bytesOut());
       running.end();
     }
+  }
+
+  /** Returns true for health checks, scrapes, and the probes and reports of another site. */
+  private boolean isMonitoring(Exchange exchange) {
+    var target = exchange.target();
+    if (MinioApi.isMonitoring(target.path())) {
+      // If the host names a bucket, this path is the key of an object.
+      return services.serviceOf(exchange).isPresent();
+    }
+    return exchange.method().equals("POST")
+        ? ComparisonFormat.QUERY.equals("?" + target.query())
+        : target.query().equals("location") && target.path().equals("/" + AccessLog.HEALTH_BUCKET);
   }
 
   private void serveS3(Exchange exchange, AccessRecord accessRecord) throws IOException {

@@ -14,6 +14,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.ClusterMapDelta;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.placement.ClusterMapChange;
 import ninebark.storagenode.placement.Relocation;
 
@@ -43,6 +44,11 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
   @Override
   public ClusterMap get() {
     return newest;
+  }
+
+  /** Returns the activity of this process, which each change of the map wakes. */
+  public Activity activity() {
+    return index.activity();
   }
 
   public ClusterMap refresh() throws IOException {

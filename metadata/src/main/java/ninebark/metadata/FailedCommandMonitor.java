@@ -36,7 +36,7 @@ public final class FailedCommandMonitor implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(index.activity());
   }
 
   Duration count() throws IOException {

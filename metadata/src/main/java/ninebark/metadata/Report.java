@@ -2,6 +2,7 @@ package ninebark.metadata;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.stream.Stream;
 import ninebark.erasure.checksum.Sha256;
 
 /**
@@ -20,9 +21,28 @@ public record Report(String name, String text) {
   /** The name of the report with the last finished consistency check. */
   public static final String CHECK_RESULT = "consistency-check-result";
 
-  /** Returns true if a change of this report is not worth a new snapshot of the index. */
+  /** Begins the names of the results of comparisons with a second site. */
+  public static final String VERIFICATION = "verification/";
+
+  /** Begins the names of the reports that other sites send. */
+  public static final String ARRIVAL = "arrival/";
+
+  /** Ends the names of the reports that say how far a backup or a remote tier has come. */
+  private static final String WRITTEN = "backup/written";
+
+  /**
+   * Returns true if a change of this report is not worth a new snapshot of the index, and does not
+   * keep the store awake.
+   */
   public boolean isHousekeeping() {
-    return name.startsWith(PROGRESS) || name.startsWith(SCRUB) || name.equals(CHECK_RESULT);
+    return Stream.of(PROGRESS, SCRUB, CHECK_RESULT, VERIFICATION, ARRIVAL)
+            .anyMatch(name::startsWith)
+        || name.endsWith(WRITTEN);
+  }
+
+  /** Returns true for the state of the backup, or of the archive of a remote tier. */
+  public boolean isOfArchive() {
+    return name.contains("backup/");
   }
 
   /** Returns the digest by which {@link Command.ChangeReports} recognizes unchanged reports. */

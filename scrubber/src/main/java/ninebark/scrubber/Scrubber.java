@@ -35,6 +35,7 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
@@ -98,7 +99,7 @@ public record Scrubber(
     var damage = new PendingDamage(store.index(), repair::damage);
     var missing = new MissingShardReports(map, repair::losses, damage, referenceState);
     legacyJournal.ifPresent(folder -> importJournal(folder, store, repair, missing));
-    var control = new ScrubControl(clock, isBackgroundLeader);
+    var control = new ScrubControl(clock, isBackgroundLeader, map.activity());
     var scrub = new ScrubScheduler(scrubConfig, store, load, control, clock, repair, meters);
     var check =
         new ConsistencyChecker(
@@ -164,8 +165,8 @@ public record Scrubber(
         .register(meters);
   }
 
-  public void start() {
-    repair.start();
+  public void start(Activity activity) {
+    repair.start(activity);
     scrub.begin();
     check.start();
     verifier.start();

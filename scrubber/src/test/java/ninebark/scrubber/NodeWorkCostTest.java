@@ -43,6 +43,7 @@ import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.placement.FailedDisks;
@@ -172,7 +173,7 @@ class NodeWorkCostTest {
                 index,
                 () -> new IndexInspector.Inspection(0, List.of())),
             new ClientLoad(1, () -> 0, System::nanoTime),
-            new ScrubControl(clock, () -> leads),
+            new ScrubControl(clock, () -> leads, Activity.constant()),
             clock,
             new ReportedLosses(_ -> {}),
             new SimpleMeterRegistry());
@@ -265,7 +266,7 @@ class NodeWorkCostTest {
                 new PendingDamage(new MemoryIndex(clock), List::of),
                 () -> true,
                 clock)) {
-      repair.start();
+      repair.start(Activity.constant());
       verifier.start();
       Waiting.await(TIMEOUT, isDone::getAsBoolean);
     }

@@ -212,6 +212,7 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
     if (unusedGroups().isEmpty() || !mayWork.getAsBoolean()) {
       return INTERVAL;
     }
+    loop.wake();
     measure();
     var left = ids(withObjects().stream().filter(this::isKnown).toList());
     if (!left.isEmpty() && evacuation.mayWalk()) {

@@ -227,7 +227,8 @@ public final class Member implements Worker.Owner, AutoCloseable {
   }
 
   /** Opens the disks of this machine, and creates those that are new. */
-  public LocalDisks openDisks(RocksMemory memory, MeterRegistry meters) throws IOException {
+  public LocalDisks openDisks(RocksMemory memory, MeterRegistry meters, Activity activity)
+      throws IOException {
     var known = file.get().disks();
     var inOneFolder = new LocalDisks.Layout("az-1", "node-1", config.cluster().diskCount());
     var layout =
@@ -242,7 +243,13 @@ public final class Member implements Worker.Owner, AutoCloseable {
                 Stream.concat(now.newDisks().stream(), added.stream().map(DiskLocation::disk))
                     .collect(Collectors.toSet())));
     return LocalDisks.openForServing(
-        folder.root(), folder.cluster(), file.get().disks(), config.disk(), memory, meters);
+        folder.root(),
+        folder.cluster(),
+        file.get().disks(),
+        config.disk(),
+        memory,
+        meters,
+        activity);
   }
 
   /** Serves the disks to the other members. A gateway then adds the new ones to the cluster map. */

@@ -21,6 +21,7 @@ import ninebark.gateway.services.admin.AdminServer;
 import ninebark.lifecycle.garbage.GarbageUsers;
 import ninebark.scrubber.scrub.IndexScrub;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.ConfigException;
@@ -58,7 +59,11 @@ public final class BackendProcess implements ServerProcess {
       backend.get().replica().orElseThrow().reserve().keep();
       resources.add(
           IndexScrub.start(
-              backend.get().replica().orElseThrow(), config.scrub(), inputs.clock(), meters));
+              backend.get().replica().orElseThrow(),
+              config.scrub(),
+              inputs.clock(),
+              meters,
+              resources.activity()));
       var snapshots =
           ReplicaSnapshots.start(
               inputs, backend.get(), place.folder(), new DataCipher(keys.get().versions()));
@@ -165,6 +170,11 @@ public final class BackendProcess implements ServerProcess {
   @Override
   public InetSocketAddress adminAddress() {
     return admin.address();
+  }
+
+  @Override
+  public Activity activity() {
+    return inputs.resources().activity();
   }
 
   @Override

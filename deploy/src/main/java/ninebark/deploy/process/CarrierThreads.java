@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import jdk.management.VirtualThreadSchedulerMXBean;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.background.Activity;
 
 /**
  * Adds carrier threads, which run the virtual threads, while all of them are waiting.
@@ -26,6 +28,14 @@ import jdk.management.VirtualThreadSchedulerMXBean;
  */
 public final class CarrierThreads {
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+
+  /**
+   * The interval while no virtual thread runs. This thread cannot wait for a signal of demand,
+   * because the virtual thread that would send it may be the one that gets no carrier.
+   */
+  private static final Duration QUIET_INTERVAL = Duration.ofSeconds(1);
+
+  private static final Duration QUIET_AFTER = Duration.ofSeconds(3);
 
   /** Far longer than a virtual thread waits for a carrier on a busy machine. */
   private static final Duration MAX_DELAY = Duration.ofMillis(200);
@@ -57,7 +67,15 @@ public final class CarrierThreads {
 
   private void keepRunning() {
     try {
+      var quiet = Deadline.after(Activity.SETTLING_TIME);
       while (true) {
+        if (isInUse() && quiet.left().compareTo(QUIET_AFTER) < 0) {
+          quiet = Deadline.after(QUIET_AFTER);
+        }
+        if (quiet.left().isZero()) {
+          Thread.sleep(QUIET_INTERVAL);
+          continue;
+        }
         boolean canRun = canRun();
         int mounted = scheduler.getMountedVirtualThreadCount();
         int most = limit(usualCount, mounted, countBusy());
@@ -78,6 +96,11 @@ public final class CarrierThreads {
     } catch (InterruptedException ended) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private boolean isInUse() {
+    return scheduler.getMountedVirtualThreadCount() > 0
+        || scheduler.getQueuedVirtualThreadCount() > 0;
   }
 
   /**

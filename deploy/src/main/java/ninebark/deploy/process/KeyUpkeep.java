@@ -71,7 +71,7 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
   }
 
   void start() {
-    loop.start();
+    loop.start(data.index.activity());
   }
 
   private Duration run() {
@@ -133,7 +133,8 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
             }
           });
     }
-    if (!hasBackup() && roundCount++ % ROUNDS_PER_SEARCH == 0) {
+    if (!hasBackup()
+        && (roundCount++ % ROUNDS_PER_SEARCH == 0 || data.index.activity().isResting())) {
       isBackupDue = holdsDataAfterSetup();
     }
   }

@@ -175,7 +175,7 @@ final class MemberBackend implements StoreBackend {
       return Optional.empty();
     }
     var resources = inputs.resources();
-    var disks = resources.add(member.openDisks(memory, inputs.meters()));
+    var disks = resources.add(member.openDisks(memory, inputs.meters(), resources.activity()));
     var traces =
         resources.add(
             TraceExport.start(inputs.config().traces(), inputs.name(), Version.ofBuild()));

@@ -1,6 +1,7 @@
 package ninebark.deploy.process;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -17,7 +18,13 @@ public final class OpenResources implements AutoCloseable {
 
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
   private final Workers workers = new Workers();
-  private final Activity activity = Activity.constant();
+  private final Activity activity = new Activity();
+  private Duration spinUpTime = Duration.ZERO;
+
+  /** Allows the drive of the index this further time to respond when the parts are closed. */
+  void allowSpinUp(Duration time) {
+    spinUpTime = time;
+  }
 
   /** Returns the activity that all parts share. */
   public Activity activity() {
@@ -54,8 +61,8 @@ public final class OpenResources implements AutoCloseable {
     return part;
   }
 
-  private static void close(AutoCloseable part, Path index) throws Exception {
-    if (!StalledDevices.contain(index)) {
+  private void close(AutoCloseable part, Path index) throws Exception {
+    if (!StalledDevices.contain(index, StalledDevices.TIMEOUT.plus(spinUpTime))) {
       part.close();
       return;
     }

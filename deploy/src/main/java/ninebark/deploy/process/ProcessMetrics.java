@@ -9,12 +9,13 @@ import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.core.instrument.config.MeterFilter;
 import java.time.Instant;
 import java.util.function.Supplier;
+import ninebark.storagenode.background.Activity;
 
 /** Metrics that all processes have: those of the Java runtime, and the expiry of certificates. */
 final class ProcessMetrics {
   private ProcessMetrics() {}
 
-  static void bind(MeterRegistry meters, StorePlace place) {
+  static void bind(MeterRegistry meters, StorePlace place, Activity activity) {
     if (place instanceof StorePlace.SingleServer) {
       // The nodes and AZs of a single server are only names, which would mislead its operator.
       meters.config().meterFilter(MeterFilter.ignoreTags("node", "az"));
@@ -23,6 +24,9 @@ final class ProcessMetrics {
     new ProcessorMetrics().bindTo(meters);
     new FileDescriptorMetrics().bindTo(meters);
     new UptimeMetrics().bindTo(meters);
+    Gauge.builder("ninebark.resting", () -> activity.isResting() ? 1 : 0)
+        .description("1 if the store has had no request, command or repair for a minute")
+        .register(meters);
   }
 
   /**

@@ -41,6 +41,7 @@ final class ServerBackend implements StoreBackend {
   private final DataFolder folder;
   private final RocksMemory memory;
   private final SelfRepairingIndex index;
+  private final Index withArrivals;
   private final Timekeeper time;
   final IndexMirrors mirrors;
   final IndexDrives drives;
@@ -72,6 +73,7 @@ final class ServerBackend implements StoreBackend {
                 resources.activity()),
             folder.index());
     OldIndexCheck.check(index, folder.index());
+    withArrivals = new UnsavedArrivals(index);
     time =
         resources.add(
             new Timekeeper(inputs.clock(), index, Optional.empty(), config.timekeeping()),
@@ -87,7 +89,7 @@ final class ServerBackend implements StoreBackend {
 
   @Override
   public Index index() {
-    return index;
+    return withArrivals;
   }
 
   @Override
@@ -114,7 +116,8 @@ final class ServerBackend implements StoreBackend {
                     map.get().disks(),
                     config.disk(),
                     memory,
-                    inputs.meters()));
+                    inputs.meters(),
+                    index.activity()));
     var home = Drives.of(folder.root());
     mirrors.survive(() -> promisedDrives(map.get(), classes, home));
     inputs
@@ -122,7 +125,8 @@ final class ServerBackend implements StoreBackend {
         .add(mirrors)
         .start(
             () -> SecretFiles.soundAmong(local, map.get().disks()),
-            drive -> isPreferredForMirror(drive, map.get()));
+            drive -> isPreferredForMirror(drive, map.get()),
+            index.activity());
     return new Shards(
         map,
         classes,

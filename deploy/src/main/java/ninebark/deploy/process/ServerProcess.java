@@ -19,6 +19,7 @@ import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.time.ProcessClock;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.trust.ProcessRole;
 
@@ -40,11 +41,13 @@ public sealed interface ServerProcess extends AutoCloseable permits Store, Backe
     refuseImpossibleServer(config, growing);
     RecentLog.keep();
     var resources = new OpenResources();
+    resources.allowSpinUp(config.disk().spinUpTime());
     try {
       var meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
       resources.add(meters::close);
       var place = StorePlace.open(config, growing, environment, clock, resources, panic);
-      ProcessMetrics.bind(meters, place);
+      ProcessMetrics.bind(meters, place, resources.activity());
+
       var inputs =
           new Store.Inputs(
               place.name(),
@@ -87,6 +90,8 @@ public sealed interface ServerProcess extends AutoCloseable permits Store, Backe
   }
 
   InetSocketAddress adminAddress();
+
+  Activity activity();
 
   @Override
   void close();

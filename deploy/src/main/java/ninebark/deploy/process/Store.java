@@ -27,6 +27,7 @@ import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.time.ProcessClock;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.FailureDomains;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.Drives;
@@ -161,6 +162,11 @@ public final class Store implements ServerProcess {
   @Override
   public InetSocketAddress adminAddress() {
     return admin.listener.address();
+  }
+
+  @Override
+  public Activity activity() {
+    return resources.activity();
   }
 
   RootCredentials credentials() {

@@ -193,7 +193,7 @@ final class StoreAdmin {
     durability.start();
     keys.start();
     keyUses.start();
-    keyService.ifPresent(KeyServiceMonitor::start);
+    keyService.ifPresent(monitor -> monitor.start(resources.activity()));
     failedCommands.start();
     upkeep.ifPresent(MapUpkeep::start);
     earlierCodes.ifPresent(EarlierCodes::start);

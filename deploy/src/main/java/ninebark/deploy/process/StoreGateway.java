@@ -157,7 +157,7 @@ final class StoreGateway {
   void watchBucketFolders() throws IOException {
     var volume = MinioVolume.around(data.folder.root());
     if (volume.isPresent()) {
-      resources.add(BucketFolders.start(volume.get(), declaredBuckets()));
+      resources.add(BucketFolders.start(volume.get(), declaredBuckets(), resources.activity()));
     }
   }
 

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -42,6 +43,7 @@ import ninebark.scrubber.rebalance.Rebalancer;
 import ninebark.scrubber.rebalance.StripeRebalancer;
 import ninebark.scrubber.scrub.ScrubbedStore;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.stripe.StripeCache;
 import ninebark.storagenode.stripe.StripeConfig;
@@ -61,6 +63,7 @@ final class StoreWorkers {
   private final StoreCore.Host host;
   private final Optional<IndexSnapshots> snapshots;
   private final PackCompactor compactor;
+  private final List<StripeStore> stripeStores = new ArrayList<>();
   private final Optional<BackgroundLeader> lease;
 
   final StoreCore core;
@@ -153,7 +156,7 @@ final class StoreWorkers {
   }
 
   void start() {
-    scrubber.start();
+    scrubber.start(core.index().activity());
     diskFailover.start();
     rebalancer.start();
     stripeRebalancer.start();
@@ -166,6 +169,11 @@ final class StoreWorkers {
     // Without garbage collection, a compaction only takes more space.
     compactor.start(core.hold().unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader));
     accesses.start();
+    resources.add(
+        BackgroundLoop.atRest(
+            "release of buffers",
+            core.index().activity(),
+            () -> stripeStores.forEach(StripeStore::discardIdleBuffers)));
   }
 
   /** Returns the worker with which a gateway empties the groups of earlier codes. */
@@ -226,8 +234,7 @@ final class StoreWorkers {
         host.legacyJournal(),
         new ScrubbedStore(core.map(), core.disks(), core.tasks(), core.index(), host.inspector()),
         config.repair(),
-        // Drives can only sleep between passes, so these should be short.
-        config.disk().sleep() ? config.scrub().atFullSpeed() : config.scrub(),
+        config.disk().sleep() ? config.scrub().forSleepingDrives() : config.scrub(),
         traffic,
         isBackgroundLeader,
         clock,
@@ -284,17 +291,19 @@ final class StoreWorkers {
       ClientTraffic traffic,
       StripeStore.ClientServices services,
       MeterRegistry meters) {
-    return new StripeStore(
-        memory,
-        core.cipher(),
-        core.map(),
-        core.disks()::disk,
-        core.creationTimes(),
-        ThreadLocalRandom::current,
-        scrubber,
-        traffic,
-        services,
-        meters);
+    stripeStores.add(
+        new StripeStore(
+            memory,
+            core.cipher(),
+            core.map(),
+            core.disks()::disk,
+            core.creationTimes(),
+            ThreadLocalRandom::current,
+            scrubber,
+            traffic,
+            services,
+            meters));
+    return stripeStores.getLast();
   }
 
   private IndexSnapshots snapshots(SelfRepairingIndex present) {

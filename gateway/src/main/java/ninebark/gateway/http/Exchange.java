@@ -36,6 +36,7 @@ public final class Exchange {
   private final IncomingBody body;
   private Target target;
   private Target signedTarget;
+  private boolean isReplaced;
   private String pathPrefix = "";
   private Headers headers;
   private ByteSource source;
@@ -80,6 +81,12 @@ public final class Exchange {
     headers = newHeaders;
     source = newBody;
     responseHeaders = newResponseHeaders;
+    isReplaced = true;
+  }
+
+  /** Returns true if the console has {@linkplain #replace replaced} the request of a browser. */
+  public boolean isReplaced() {
+    return isReplaced;
   }
 
   public String method() {

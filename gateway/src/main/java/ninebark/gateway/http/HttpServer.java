@@ -8,6 +8,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
@@ -24,11 +25,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 
 /** An HTTP listener and its connections. Threads: safe. */
@@ -57,6 +62,11 @@ public final class HttpServer {
    */
   private static final int CLOSED_IDLE_PART = 100;
 
+  private static final long CHECK_MILLIS = 250;
+
+  /** The time after which a renewed certificate is noticed while there are connections. */
+  private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(5);
+
   /** Decision about a new connection. */
   enum Admission {
     ADMITTED,
@@ -75,10 +85,13 @@ public final class HttpServer {
   private final ScheduledExecutorService clock;
   private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
   private final Set<Connection> rejected = ConcurrentHashMap.newKeySet();
+  private final Set<EventLoop> startedLoops = ConcurrentHashMap.newKeySet();
   private final AtomicInteger serving = new AtomicInteger();
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition idle = lock.newCondition();
   private final Channel listener;
+  private final AtomicBoolean isCheckScheduled = new AtomicBoolean();
+  private Deadline nextReload = Deadline.after(RELOAD_INTERVAL);
   private volatile boolean draining;
   private volatile boolean keepsConnections = true;
 
@@ -127,6 +140,7 @@ public final class HttpServer {
                 new ChannelInitializer<Channel>() {
                   @Override
                   protected void initChannel(Channel channel) {
+                    lengthenSleep(channel.eventLoop());
                     if (proxies.contains(channel.remoteAddress())) {
                       channel.pipeline().addLast(new ProxyProtocolDecoder());
                     }
@@ -146,9 +160,12 @@ public final class HttpServer {
           bound.cause());
     }
     this.listener = bound.channel();
-    clock.scheduleWithFixedDelay(this::checkDeadlines, 250, 250, TimeUnit.MILLISECONDS);
+    lengthenSleep(listener.eventLoop());
+    long checkSeconds = Activity.CHECK_INTERVAL.toSeconds();
     certificates.ifPresent(
-        each -> clock.scheduleWithFixedDelay(each::reload, 5, 5, TimeUnit.SECONDS));
+        each ->
+            clock.scheduleWithFixedDelay(
+                each::reload, checkSeconds, checkSeconds, TimeUnit.SECONDS));
   }
 
   /**
@@ -215,7 +232,33 @@ public final class HttpServer {
     looping.awaitUninterruptibly();
   }
 
-  private void checkDeadlines() {
+  /** An event loop sleeps until its next scheduled task, but only for a second if it has none. */
+  private void lengthenSleep(EventLoop loop) {
+    if (startedLoops.add(loop)) {
+      var _ = loop.scheduleWithFixedDelay(() -> {}, 1, 1, TimeUnit.DAYS);
+    }
+  }
+
+  /** Schedules the next check. The checks end when the last connection has gone. */
+  private void scheduleCheck() {
+    if (!isCheckScheduled.getAndSet(true)) {
+      try {
+        var _ = clock.schedule(this::check, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (RejectedExecutionException _) {
+        // The listener is closing all connections.
+      }
+    }
+  }
+
+  private void check() {
+    isCheckScheduled.set(false);
+    if (!connections.isEmpty() || !rejected.isEmpty()) {
+      scheduleCheck();
+    }
+    if (nextReload.left().isZero()) {
+      nextReload = Deadline.after(RELOAD_INTERVAL);
+      certificates.ifPresent(ServerCertificates::reload);
+    }
     long now = System.nanoTime();
     for (var connection : connections) {
       connection.check(now);
@@ -266,10 +309,12 @@ public final class HttpServer {
     }
     if (connections.size() < maxConnections) {
       connections.add(connection);
+      scheduleCheck();
       return Admission.ADMITTED;
     }
     if (rejected.size() < MAX_REJECTED) {
       rejected.add(connection);
+      scheduleCheck();
       return Admission.REJECTED;
     }
     return Admission.CLOSED;
@@ -342,6 +387,7 @@ public final class HttpServer {
   /** Continues to check the deadlines of a connection that was idle, and is not any more. */
   void keep(Connection connection) {
     connections.add(connection);
+    scheduleCheck();
   }
 
   void closed(Connection connection) {

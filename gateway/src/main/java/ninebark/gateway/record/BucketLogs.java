@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import ninebark.gateway.protocol.document.LoggingDocument;
@@ -110,6 +111,11 @@ public final class BucketLogs {
   /** Removes and returns all logs that are long, or began at this time ago or earlier. */
   public List<Batch> take(Instant now, Duration age) {
     return take(log -> log.lines.length() >= BATCH_BYTES || !log.since.isAfter(now.minus(age)));
+  }
+
+  /** Returns the time of the oldest request that waits for its delivery. */
+  public synchronized Optional<Instant> oldest() {
+    return collected.values().stream().map(log -> log.since).min(Instant::compareTo);
   }
 
   private synchronized List<Batch> take(Predicate<Collected> isDue) {

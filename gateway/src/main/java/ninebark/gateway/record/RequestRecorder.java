@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.Exchange;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.trace.Trace;
 import ninebark.storagenode.trace.Tracer;
@@ -24,6 +25,7 @@ public final class RequestRecorder {
   private final BucketLogs bucketLogs;
   private final InstantSource clock;
   private final ClientTraffic traffic;
+  private final Activity activity;
   private final Tracer tracer;
   private final Meters meters;
   private final AtomicInteger active = new AtomicInteger();
@@ -42,6 +44,7 @@ public final class RequestRecorder {
       RequestAudit audit,
       BucketLogs bucketLogs,
       ClientTraffic traffic,
+      Activity activity,
       Tracer tracer,
       InstantSource clock,
       MeterRegistry registry) {
@@ -49,6 +52,7 @@ public final class RequestRecorder {
     this.bucketLogs = bucketLogs;
     this.clock = clock;
     this.traffic = traffic;
+    this.activity = activity;
     this.tracer = tracer;
     this.recentRequests = new RecentRequests(clock);
     this.meters = new Meters(registry, active::get);
@@ -74,9 +78,13 @@ public final class RequestRecorder {
     return slowRequests;
   }
 
-  /** Begins to record a request. Its thread must call {@link Running#end}. */
-  public Running begin(Exchange exchange) {
-    return new Running(exchange);
+  /**
+   * Begins to record a request. Its thread must call {@link Running#end}.
+   *
+   * @param isMonitoring true if the request only asks for the state of the store, and ends no rest
+   */
+  public Running begin(Exchange exchange, boolean isMonitoring) {
+    return new Running(exchange, isMonitoring ? () -> {} : activity.begin());
   }
 
   /** A request that is being served. Threads: one. */
@@ -85,9 +93,11 @@ public final class RequestRecorder {
     private final AccessRecord accessRecord = new AccessRecord();
     private final Optional<String> parent;
     private final Trace trace;
+    private final Activity.Demand demand;
     private Optional<Throwable> failure = Optional.empty();
 
-    private Running(Exchange exchange) {
+    private Running(Exchange exchange, Activity.Demand demand) {
+      this.demand = demand;
       this.exchange = exchange;
       MDC.put(REQUEST_ID, accessRecord.requestId);
       active.incrementAndGet();
@@ -115,6 +125,7 @@ public final class RequestRecorder {
 
     /** Records the end of the request, after its response. */
     public void end() {
+      demand.close();
       active.decrementAndGet();
       runningReads.end(exchange);
       long nanos = System.nanoTime() - exchange.startedNanos();
@@ -126,7 +137,10 @@ public final class RequestRecorder {
       meters.served(accessRecord, exchange);
       recentRequests.add(
           accessRecord.status, exchange.bytesIn(), exchange.bytesOut(), exchange.firstByteNanos());
-      AccessLog.write(accessRecord, exchange, nanos);
+      // The log may lie on a drive that sleeps.
+      if (accessRecord.status != 200 || !activity.isResting()) {
+        AccessLog.write(accessRecord, exchange, nanos);
+      }
       audit.ended(accessRecord, exchange);
       accessRecord
           .existingBucket

@@ -81,7 +81,7 @@ public final class AccessRecorder implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(index.activity());
   }
 
   public void recordRead(BucketId bucket, ObjectInfo version) {

@@ -14,6 +14,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveSource;
+import ninebark.lifecycle.archive.ManifestChain;
 import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.lifecycle.archive.StoredManifest;
 import ninebark.metadata.RestoreHold;
@@ -120,8 +121,8 @@ public final class Backup implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    writing.start();
-    checking.start();
+    writing.start(source.index().activity());
+    checking.start(source.index().activity());
   }
 
   /**
@@ -350,7 +351,12 @@ public final class Backup implements Worker.Owner, AutoCloseable {
     if (!plan.map(BackupPlan::access).equals(connection.map(Connection::access))) {
       disconnect();
     }
-    if (plan.isEmpty() || (plan.equals(lastPlan) && System.nanoTime() - dueNanos < 0)) {
+    if (plan.isEmpty()) {
+      return POLL_INTERVAL;
+    }
+    if (plan.equals(lastPlan) && System.nanoTime() - dueNanos < 0) {
+      // The change or the failure that has led to this round still needs a write.
+      writing.dueIn(Duration.ofNanos(dueNanos - System.nanoTime()));
       return POLL_INTERVAL;
     }
     lastPlan = plan;
@@ -367,6 +373,13 @@ public final class Backup implements Worker.Owner, AutoCloseable {
         dueNanos = System.nanoTime();
         return Duration.ZERO;
       }
+      state
+          .written(plan.get())
+          .head()
+          .ifPresent(
+              head ->
+                  writing.dueIn(
+                      Duration.between(clock.instant(), head.plus(ManifestChain.IDLE_INTERVAL))));
     } catch (SupersededException _) {
       // The next poll finds out whether this gateway still leads, and which folder is in use.
     }

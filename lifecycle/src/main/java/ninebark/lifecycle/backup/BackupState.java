@@ -321,6 +321,13 @@ record BackupState(
                 url, Optional.empty(), Optional.empty(), 0, Optional.empty(), Optional.empty()));
   }
 
+  /** Returns the time before which the archive has all changes, of which a rest brings none. */
+  Optional<Instant> completeUntil(Written written, Instant now) {
+    return written
+        .completeUntil()
+        .map(saved -> now.minus(index.activity().withoutRest(Duration.between(saved, now))));
+  }
+
   Optional<Checked> checked(BackupPlan plan) throws IOException {
     return read(CHECKED).filter(found -> found.url.equals(plan.access().url()));
   }

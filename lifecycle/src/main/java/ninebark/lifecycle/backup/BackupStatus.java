@@ -46,7 +46,7 @@ public record BackupStatus(
     var written = state.written(plan);
     var checked = state.checked(plan);
     // A time in the future is from a clock that was ahead, and proves nothing about recent changes.
-    var completeUntil = written.completeUntil().filter(now.plus(LATE)::isAfter);
+    var completeUntil = state.completeUntil(written, now).filter(now.plus(LATE)::isAfter);
     var delay = Duration.between(completeUntil.orElse(plan.requested()), now);
     var problems = new ArrayList<>(writerProblems(plan, state, written));
     problems.addAll(archiveProblems(plan, state, now));

@@ -147,10 +147,14 @@ final class BackupWriter {
 
     private final Set<Instant> knownManifests = new HashSet<>();
 
+    /** During a rest the saved time stays valid, so an unchanged backup writes nothing. */
+    private final boolean wasCurrent;
+
     Round(BackupPlan plan, BackupState.Written before, Instant now) throws IOException {
       this.plan = plan;
       this.before = before;
       this.now = now;
+      wasCurrent = sharedState.completeUntil(before, now).equals(Optional.of(now));
       state = sharedState.ofRound(new BackupState.KnownManifests(plan, knownManifests));
       archive = new Archive(provider, state.cipher(), state.tier());
       chain = new OwnChain(archive, state, plan, source.store());
@@ -260,14 +264,18 @@ final class BackupWriter {
       if (withheld.isPresent() && last.withheld().isPresent()) {
         current.setEarlierLoss(plan, last.withheld().get());
       }
-      current.save(
+      boolean isCurrent = wasCurrent && last.head().equals(Optional.of(manifest.time()));
+      var next =
           new BackupState.Written(
               last.url(),
               Optional.of(manifest.time()),
-              manifest.hasAllChanges() ? Optional.of(now) : last.completeUntil(),
+              manifest.hasAllChanges() && !isCurrent ? Optional.of(now) : last.completeUntil(),
               manifest.unreadableCount(),
               withheld.or(last::withheld),
-              Optional.empty()));
+              Optional.empty());
+      if (!next.equals(last)) {
+        current.save(next);
+      }
     }
 
     /**

@@ -92,7 +92,7 @@ public final class AbandonedUploads implements Worker.Owner, AutoCloseable {
    */
   public void start(BooleanSupplier mayDelete) {
     this.mayDelete = mayDelete;
-    loop.start();
+    loop.start(index.activity());
   }
 
   /** Returns the number and size of the abandoned uploads at the last pass; empty before it. */
@@ -107,7 +107,7 @@ public final class AbandonedUploads implements Worker.Owner, AutoCloseable {
 
   private Duration runOnce() throws IOException {
     var _ = pass(mayDelete);
-    return interval;
+    return loop.dueIn(interval);
   }
 
   /**

@@ -133,7 +133,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
    */
   public void start(BooleanSupplier isBackgroundLeader) {
     this.isBackgroundLeader = isBackgroundLeader;
-    loop.start();
+    loop.start(index.activity());
   }
 
   /** Sets the listener for all executed actions. Several threads call it. */
@@ -175,6 +175,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
   }
 
   private boolean giveTurns(Duration length) throws IOException {
+    var tomorrow = day.startOf(day.dayOf(clock.earliest()) + 1);
     var tiered = ids(tieredBuckets());
     var buckets = buckets();
     for (var bucket : buckets) {
@@ -185,6 +186,9 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
       if (last == null || !isCompleteToday(bucket, last, clock.earliest())) {
         turns.give(bucket.id(), length, end -> takeTurn(bucket, tiered.contains(bucket.id()), end));
       }
+    }
+    if (!buckets.isEmpty()) {
+      loop.dueIn(Duration.between(clock.earliest(), tomorrow));
     }
     boolean isRunning = turns.awaitOverdue(needsTurn.get() ? Duration.ZERO : length);
     passes.keySet().retainAll(ids(buckets));
@@ -200,6 +204,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
         needsTurn.set(true);
       }
     } catch (IOException failure) {
+      loop.wake();
       // The failed page was not executed completely, so the next turn continues from the saved
       // progress.
       passes.remove(bucket.id());

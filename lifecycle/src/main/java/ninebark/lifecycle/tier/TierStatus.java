@@ -73,7 +73,8 @@ public record TierStatus(
     }
     var changed = StoreTime.forScheduling(tier.changed(), now);
     var complete = progress.completeUntil().filter(changed::isBefore).orElse(tier.changed());
-    if (tier.isWritable() && complete.plus(LATE).isBefore(now)) {
+    var delay = tiers.index.activity().withoutRest(Duration.between(complete, now));
+    if (tier.isWritable() && delay.compareTo(LATE) > 0) {
       problems.add("is " + Amounts.span(complete, now) + " behind; the data waits on the disks");
     }
     var check = ": run 'ninebark lifecycle tier check " + tier.name() + "'";

@@ -113,8 +113,8 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    watching.start();
-    checking.start();
+    watching.start(tiers.index.activity());
+    checking.start(tiers.index.activity());
   }
 
   private TierFolder open(Tier tier) throws IOException {
@@ -141,6 +141,10 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
           tiers.find(folder.tier.name()).filter(now -> now.changed().equals(folder.tier.changed()));
       if (tier.isEmpty()) {
         return setup.interval;
+      }
+      if (isHeld || !tier.get().isWritable()) {
+        // A copy of this server, or the end of a drain, shows only at the provider.
+        loop.wake();
       }
       try {
         if (isHeld || (tier.get().isPaused() && tier.get().stage() != Tier.Stage.REMOVING)) {
@@ -203,7 +207,7 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
       if (!running.containsKey(tier.name())) {
         var uploads = new Uploads(tier, isHeld);
         running.put(tier.name(), uploads);
-        uploads.loop.start();
+        uploads.loop.start(tiers.index.activity());
       }
     }
     return POLL_INTERVAL;

@@ -40,6 +40,7 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.FailureDomains;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -194,9 +195,13 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private Duration mirrorTimeout = Duration.ZERO;
 
   private Duration spinUpTime = Duration.ZERO;
+  private volatile Activity activity = Activity.constant();
 
   /** Index of the last entry that was added to the mirrors. */
   private long last;
+
+  /** True if an entry was added since the replica's device was last probed. */
+  private volatile boolean wasWritten;
 
   private volatile Optional<BackgroundLoop> loop = Optional.empty();
   private Optional<Thread> homeCheck = Optional.empty();
@@ -632,7 +637,10 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     loop =
         Optional.of(
             new BackgroundLoop(
-                "index mirrors", Cost.PER_CHANGE, POLL_INTERVAL, () -> maintain(rows, true)));
+                "index mirrors",
+                Cost.PER_CHANGE,
+                POLL_INTERVAL,
+                () -> maintain(rows, true, loop.orElseThrow())));
     homeCheck =
         Optional.of(
             Thread.ofPlatform()
@@ -640,6 +648,14 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
                 .name("index-device-check")
                 .unstarted(() -> checkHome(timeout, panic)));
     return unknown.stream().findFirst();
+  }
+
+  /** Runs a round of a loop, which does not rest while a mirror or a set is on its way. */
+  Duration maintain(MirroredRows rows, boolean isWanted, BackgroundLoop caller) throws IOException {
+    var pause = maintain(rows, isWanted);
+    boolean isSettled =
+        joining.isEmpty() && dropped.isEmpty() && storing.isEmpty() && withoutSet.isEmpty();
+    return isSettled ? pause : caller.dueIn(pause);
   }
 
   /** Does the same for {@link MemberMirrors}, whose group decides which entries are valid. */
@@ -721,13 +737,21 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   /**
    * Waits until the replica's device no longer responds. Commands and queries would then wait for
-   * it, and with them the threads that carry virtual threads.
+   * it, and with them the threads that carry virtual threads. A drive that may sleep is probed only
+   * after a write.
    */
   private void checkHome(Duration timeout, Consumer<Throwable> panic) {
     try {
-      while (!StalledDevices.contain(home, timeout) || disks().isEmpty()) {
+      var watch = new Activity.Watch();
+      boolean isDue;
+      do {
         Thread.sleep(POLL_INTERVAL);
-      }
+        isDue =
+            watch.await(activity) && (spinUpTime.isZero() || (wasWritten && !activity.isResting()));
+        wasWritten = false;
+      } while (!isDue
+          || disks().isEmpty()
+          || !StalledDevices.contain(home, timeout.plus(spinUpTime)));
       panic.accept(new IOException(home + ": its device does not respond"));
     } catch (IOException | InterruptedException stopping) {
       LOG.debug("the device of the index is no longer checked", stopping);
@@ -760,11 +784,13 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    * @param source returns the disks that accept writes
    * @param fast selects the drives that get the mirrors as long as they have room
    */
-  public void start(Supplier<List<DiskLocation>> source, Predicate<Drive> fast) throws IOException {
+  public void start(Supplier<List<DiskLocation>> source, Predicate<Drive> fast, Activity process)
+      throws IOException {
+    activity = process;
     isStarting = disks().isEmpty();
     isFast = fast;
     disks = source;
-    loop.orElseThrow().start();
+    loop.orElseThrow().start(process);
     homeCheck.orElseThrow().start();
     var others = devices();
     others.remove(OWN_DEVICE);
@@ -821,6 +847,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       }
     }
     sent.clear();
+    activity.noteChange();
   }
 
   /** Counts the devices again after a disk was removed, because a restore needs most of them. */
@@ -834,6 +861,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     // Between two entries with commands, there are only entries of Raft itself.
     while (last < index) {
       last++;
+      wasWritten = true;
       var entry = new MirrorLog.Entry(last, last == index ? content : ByteBuffer.allocate(0));
       mirrors.forEach(mirror -> mirror.add(entry));
       joining.forEach(mirror -> mirror.add(entry));
@@ -1046,7 +1074,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     }
     otherDeviceCount = otherCount;
     isMirrored = !mirrors.isEmpty() || !joining.isEmpty();
-    Files.createDirectories(checkpoints());
+    if (!Files.isDirectory(checkpoints())) {
+      Files.createDirectories(checkpoints());
+    }
     Stream.concat(mirrors.stream(), joining.stream())
         .forEach(
             mirror -> mirror.copyBaseIfDue(rows, checkpoints().resolve(mirror.disk().toString())));

@@ -94,7 +94,7 @@ public final class MemberMirrors implements Worker.Owner, AutoCloseable {
     synchronized (this) {
       var now = followed.filter(one -> isWanted || !one.mirrors.isIdle());
       return now.isPresent()
-          ? now.get().mirrors.maintain(now.get().rows, isWanted)
+          ? now.get().mirrors.maintain(now.get().rows, isWanted, loop)
           : IndexMirrors.POLL_INTERVAL;
     }
   }

@@ -55,7 +55,7 @@ public final class QuotaMonitor implements Worker.Owner, AutoCloseable {
 
   public static QuotaMonitor start(Index index, AllBuckets buckets, MeterRegistry meters) {
     var monitor = new QuotaMonitor(index, buckets, meters);
-    monitor.loop.start();
+    monitor.loop.start(index.activity());
     return monitor;
   }
 

@@ -159,6 +159,8 @@ public final class RocksRowStore implements AutoCloseable {
             .setMaxBackgroundJobs(2)
             .setWriteBufferManager(memory.writeBuffers())
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
+            .setStatsDumpPeriodSec(0)
+            .setStatsPersistPeriodSec(0)
             .setKeepLogFileNum(3)
             .setMaxLogFileSize(4 << 20)
             .setBytesPerSync(1 << 20);

@@ -2,8 +2,10 @@ package ninebark.metadata.snapshot;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketName;
+import ninebark.metadata.ObjectKey;
 import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.StripeOwner;
 
@@ -26,6 +28,9 @@ public final class SnapshotNames {
 
   /** Beginning of the names of all partitions but the root partition. */
   static final String PARTITIONS = "partitions/";
+
+  private static final Pattern KEY =
+      Pattern.compile("(partitions/\\d+/)?(manifests/\\d{15}|files/[^/]+-\\p{XDigit}+)");
 
   private SnapshotNames() {}
 
@@ -69,6 +74,10 @@ public final class SnapshotNames {
   /** Returns the time when the snapshot of a manifest was taken. */
   static long takenMillis(String manifest) {
     return Long.parseLong(manifest.substring(manifest.lastIndexOf('/') + 1));
+  }
+
+  public static boolean mayBeOfSnapshot(ObjectKey key) {
+    return KEY.matcher(key.value()).matches();
   }
 
   /** Returns true for the manifests of all partitions. */

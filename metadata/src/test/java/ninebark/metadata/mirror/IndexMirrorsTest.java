@@ -40,6 +40,7 @@ import ninebark.metadata.raft.replica.TestGroup;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
@@ -136,7 +137,7 @@ class IndexMirrorsTest {
             InstantSource.system(),
             new SimpleMeterRegistry(),
             panic);
-    mirrors.start(this::disks, drive -> fast.contains(drive.serial()));
+    mirrors.start(this::disks, drive -> fast.contains(drive.serial()), Activity.constant());
     return new Running(index, mirrors);
   }
 

@@ -218,12 +218,13 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(index.activity());
   }
 
   /** Begins a pass at once, or as soon as the running one has ended. */
   public void request() {
     isRequested = true;
+    loop.wake();
   }
 
   public Status status() {
@@ -262,6 +263,13 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
       shared.takeOver(now.minus(config.checkInterval())).ifPresent(this::continueFrom);
     }
     activeSince = isActive ? activeSince.or(() -> Optional.of(now)) : Optional.empty();
+    if (!control.isSuspended()) {
+      boolean hasWork = isDue || !progress.isDone() || isResultUnsaved;
+      loop.dueIn(
+          hasWork
+              ? Duration.ZERO
+              : Duration.between(now, progress.began().plus(config.checkInterval())));
+    }
     if (!isActive || (progress.isDone() && !isDue) || !repairs.hasRoom()) {
       return POLL_INTERVAL;
     }

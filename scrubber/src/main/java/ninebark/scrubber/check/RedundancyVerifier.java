@@ -199,7 +199,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(map.activity());
   }
 
   /** Verifies groups, as many at once as the size of the store allows, until none needs it. */
@@ -246,7 +246,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
     if (failure.get() != null) {
       throw failure.get();
     }
-    return INTERVAL;
+    return incompleteSince.isEmpty() ? INTERVAL : loop.dueIn(INTERVAL);
   }
 
   private void noteIncompleteGroups(ClusterMap now) {

@@ -104,7 +104,7 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(map.activity());
   }
 
   private Duration runOnce() {
@@ -129,6 +129,10 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
     var offline = offline(now);
     var away = new HashSet<>(graceSinceNanos.keySet());
     away.removeAll(now.failed());
+    if (!away.isEmpty()) {
+      // The store stays awake until these disks are back or given up.
+      map.activity().noteDemand();
+    }
     awaited = FailedDisks.awaited(now, away, losses.networkFaultPercent());
     // Such disks return one after the other, and the last ones must not be overdue at that moment.
     awaited.forEach(disk -> graceSinceNanos.put(disk, System.nanoTime()));

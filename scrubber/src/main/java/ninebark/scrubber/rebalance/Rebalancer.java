@@ -137,7 +137,7 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(map.activity());
   }
 
   public Status status() {
@@ -159,6 +159,9 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
 
   private Duration run() throws IOException, InterruptedException {
     moveOnce();
+    if (!began.isEmpty()) {
+      map.activity().noteDemand();
+    }
     return config.internal().pollInterval();
   }
 

@@ -186,7 +186,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(index.activity());
   }
 
   /** Returns the number of stripes that were moved since the start. */
@@ -212,6 +212,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       return config.internal().pollInterval();
     }
     dueSince = dueSince.or(() -> Optional.of(creationTimes.instant()));
+    index.activity().noteDemand();
     var pass = new Pass(now);
     if (pass.movePage()) {
       return Duration.ZERO;

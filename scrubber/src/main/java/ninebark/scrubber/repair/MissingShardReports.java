@@ -99,7 +99,7 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(map.activity());
   }
 
   /**
@@ -123,6 +123,9 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
       if (!gaps.contains(gap) && counts(loss, known.getOrDefault(gap.group, MissingShards.NONE))) {
         gaps.add(gap);
       }
+    }
+    if (!gaps.isEmpty()) {
+      loop.wake();
     }
     // The damage comes first, because a gap without it could be closed unread.
     try {

@@ -521,6 +521,10 @@ final class RepairSchedule {
     return Duration.ofNanos(Math.max(nanos, Duration.ofMillis(1).toNanos()));
   }
 
+  boolean hasWork() {
+    return queue.size() > 0 || runningCount() > 0;
+  }
+
   /**
    * Returns when the oldest loss was reported that waits only for its turn. Stripes whose repair
    * has failed, or whose disks are offline, are reported in other ways.

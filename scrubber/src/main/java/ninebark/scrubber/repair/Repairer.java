@@ -34,6 +34,7 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.Backlog;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.ParallelTasks;
@@ -106,6 +107,8 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final RepairSchedule schedule;
+  private final Activity.Watch watch = new Activity.Watch();
+  private volatile Activity activity = Activity.constant();
 
   /** The stripes of the schedule that may have damaged shards, and not only missing shards. */
   private final Set<StripeKey> damaged = new LinkedHashSet<>();
@@ -194,7 +197,8 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
             .unstarted(() -> rounds.supervise(RETRY_INTERVAL, this::loop));
   }
 
-  public void start() {
+  public void start(Activity process) {
+    activity = process;
     worker.start();
   }
 
@@ -214,6 +218,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
       if (schedule.report(loss, cluster) && isDamage) {
         damaged.add(loss.stripe());
       }
+      activity.noteDemand();
       isNotified = true;
       changed.signal();
     } finally {
@@ -226,6 +231,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     lock.lock();
     try {
       losses.forEach((loss, listed) -> schedule.report(loss, Optional.of(listed), cluster));
+      activity.noteDemand();
       isNotified = true;
       changed.signal();
     } finally {
@@ -336,6 +342,10 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
       if (!rounds.attempt(this::runOnce)) {
         Thread.sleep(RETRY_INTERVAL);
       }
+      if (locked(schedule::hasWork)) {
+        watch.dueIn(Duration.ZERO);
+      }
+      watch.await(activity);
     }
   }
 
@@ -430,7 +440,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     var first = batch.getFirst();
     long began = System.nanoTime();
     List<RepairOutcome> outcomes;
-    try {
+    try (var _ = activity.begin()) {
       outcomes =
           first.listed().isPresent()
               ? new BatchRepair(map.get(), tasks).run(batch)
@@ -530,6 +540,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     lock.lock();
     try {
       closing = true;
+      watch.dueIn(Duration.ZERO);
       changed.signalAll();
     } finally {
       lock.unlock();

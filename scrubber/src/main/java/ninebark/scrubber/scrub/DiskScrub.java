@@ -25,6 +25,7 @@ import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeId;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.Backlog;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -81,6 +82,7 @@ final class DiskScrub implements Worker.Owner {
   private final RepairRequests repairs;
   private final InstantSource clock;
   private final ScrubMetrics.OfDisk metrics;
+  private final Activity.Watch watch = new Activity.Watch();
   private final ScrubSpeed speed = new ScrubSpeed();
   private final DiskTasks tasks;
   private final ParityCheck parity;
@@ -161,11 +163,15 @@ final class DiskScrub implements Worker.Owner {
   /** Replaces the progress by that of the background leader. */
   void adopt(ScrubProgress saved) {
     adopted.set(saved);
+    watch.dueIn(Duration.ZERO);
   }
 
   /** Lets the scrub wait until it has adopted the newest progress, or go on. */
   void setCurrent(boolean current) {
-    isCurrent = current;
+    if (isCurrent != current) {
+      isCurrent = current;
+      watch.dueIn(Duration.ZERO);
+    }
   }
 
   Duration interval() {
@@ -222,9 +228,9 @@ final class DiskScrub implements Worker.Owner {
       if (!control.isBackgroundLeader()) {
         mustStagger = true;
         rounds.clearFailure();
-        control.await(RETRY_INTERVAL);
+        control.await(RETRY_INTERVAL, watch);
       } else if (mustWait()) {
-        control.await(RETRY_INTERVAL);
+        control.await(RETRY_INTERVAL, watch);
       } else if (mustStagger) {
         mustStagger = false;
         control.await(isRequested ? Duration.ZERO : staggerDelay());
@@ -280,7 +286,8 @@ final class DiskScrub implements Worker.Owner {
   private void waitForNextPass() throws InterruptedException {
     var left = Duration.between(clock.instant(), progress.began().plus(interval));
     if (left.isPositive() && !StoreTime.isInFuture(progress.began(), clock.instant())) {
-      control.await(left.compareTo(MAX_WAIT) < 0 ? left : MAX_WAIT);
+      watch.dueIn(left);
+      control.await(left.compareTo(MAX_WAIT) < 0 ? left : MAX_WAIT, watch);
     } else {
       progress = progress.next(clock.instant());
     }
@@ -453,6 +460,7 @@ final class DiskScrub implements Worker.Owner {
     Instant now = clock.instant();
     progress = progress.end(now);
     isRequested = false;
+    control.activity().noteChange();
     LOG.info(
         "disk {}: scrub pass {} ended: {} shards, {} bytes, {} damaged, in {} s",
         id,

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import ninebark.metadata.IndexInspector;
 import ninebark.metadata.StoreTime;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.background.WorkerRounds;
@@ -64,8 +65,12 @@ public final class IndexScrub implements Worker.Owner, AutoCloseable {
 
   /** Starts a scrub of the index for a process without disks. */
   public static IndexScrub start(
-      IndexInspector index, ScrubConfig config, InstantSource clock, MeterRegistry meters) {
-    var control = new ScrubControl(clock, () -> true);
+      IndexInspector index,
+      ScrubConfig config,
+      InstantSource clock,
+      MeterRegistry meters,
+      Activity activity) {
+    var control = new ScrubControl(clock, () -> true, activity);
     var scrub = new IndexScrub(index, config, control, clock, meters);
     Thread.ofVirtual().name("scrub-index").start(scrub::run);
     return scrub;
@@ -93,6 +98,7 @@ public final class IndexScrub implements Worker.Owner, AutoCloseable {
     int startsSeen = control.starts();
     var due = clock.instant().plus(config.startDelay());
     var damageDue = clock.instant();
+    var watch = new Activity.Watch();
     while (!control.isClosed()) {
       if (StoreTime.isInFuture(damageDue.minus(DAMAGE_INTERVAL), clock.instant())) {
         due = clock.instant();
@@ -107,7 +113,11 @@ public final class IndexScrub implements Worker.Owner, AutoCloseable {
         due = clock.instant().plus(config.interval(DeviceClass.FLASH));
         damageDue = clock.instant().plus(DAMAGE_INTERVAL);
       }
-      control.await(LOOK_INTERVAL);
+      watch.dueIn(
+          Duration.between(
+              clock.instant(),
+              index.hasFoundDamage() ? damageDue : control.pausedUntil().orElse(due)));
+      control.await(LOOK_INTERVAL, watch);
     }
   }
 
@@ -118,5 +128,8 @@ public final class IndexScrub implements Worker.Owner, AutoCloseable {
     progress =
         new ScrubScheduler.IndexProgress(
             progress.pass() + 1, found.bytesRead(), Optional.of(clock.instant()), found.damage());
+    if (!found.damage().isEmpty()) {
+      control.activity().noteDemand();
+    }
   }
 }

@@ -61,9 +61,14 @@ public record ScrubConfig(
     }
   }
 
-  /** Returns this schedule without a limit of the read rate while clients are idle. */
-  public ScrubConfig atFullSpeed() {
-    return new ScrubConfig(flashInterval, hddInterval, Long.MAX_VALUE, checkInterval, startDelay);
+  /**
+   * Returns this schedule with short and rare passes, because drives can only sleep between them.
+   * The read rate has no limit while clients are idle, and the consistency check runs only as often
+   * as the scrub, unless the operator has changed its interval.
+   */
+  public ScrubConfig forSleepingDrives() {
+    var check = checkInterval.equals(DEFAULT.checkInterval) ? hddInterval : checkInterval;
+    return new ScrubConfig(flashInterval, hddInterval, Long.MAX_VALUE, check, startDelay);
   }
 
   /** Returns the time in which all shards of a disk are read. */

@@ -8,6 +8,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import ninebark.storagenode.background.Activity;
 
 /**
  * The operator's commands for scrubbing and the consistency check: start, pause and resume; and the
@@ -17,6 +18,7 @@ import java.util.function.Supplier;
  */
 public final class ScrubControl {
   private final InstantSource clock;
+  private final Activity activity;
   private final BooleanSupplier isBackgroundLeader;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
@@ -27,7 +29,8 @@ public final class ScrubControl {
   /**
    * @param isBackgroundLeader true while this process is the background leader
    */
-  public ScrubControl(InstantSource clock, BooleanSupplier isBackgroundLeader) {
+  public ScrubControl(InstantSource clock, BooleanSupplier isBackgroundLeader, Activity activity) {
+    this.activity = activity;
     this.clock = clock;
     this.isBackgroundLeader = isBackgroundLeader;
   }
@@ -90,9 +93,20 @@ public final class ScrubControl {
     try {
       change.run();
       changed.signalAll();
+      activity.noteDemand();
     } finally {
       lock.unlock();
     }
+  }
+
+  Activity activity() {
+    return activity;
+  }
+
+  /** Waits like the next method, and then until the process has a reason for another round. */
+  boolean await(Duration time, Activity.Watch watch) throws InterruptedException {
+    await(time);
+    return watch.await(activity);
   }
 
   /** Waits for this time, or until a pass is requested or the process ends. */

@@ -28,6 +28,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardDisk;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -106,6 +107,7 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
   private final Map<DiskId, DiskScrub> scrubs = new ConcurrentHashMap<>();
   private final List<Thread> threads = new CopyOnWriteArrayList<>();
   private final SharedScrubState shared;
+  private final Activity.Watch watch = new Activity.Watch();
 
   /** Guards the shared state and the next three fields; held while the index is asked. */
   private final ReentrantLock sharing = new ReentrantLock();
@@ -267,10 +269,17 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
 
   private void shareRegularly() {
     try {
+      boolean isDue = true;
       while (!control.isClosed()) {
         addScrubs().forEach(Thread::start);
-        share(false);
-        control.await(isCurrent ? NOTE_INTERVAL : LEADER_INTERVAL);
+        // At rest, running passes are saved only once an hour.
+        if (isDue
+            || !isCurrent
+            || !control.isBackgroundLeader()
+            || scrubs.values().stream().allMatch(scrub -> scrub.progress().isDone())) {
+          share(false);
+        }
+        isDue = control.await(isCurrent ? NOTE_INTERVAL : LEADER_INTERVAL, watch);
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
@@ -291,6 +300,7 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
         setCurrent(false);
       }
       if (isLast ? !isCurrent : leads == isCurrent && !nextSharing.left().isZero()) {
+        watch.dueIn(nextSharing.left());
         return;
       }
       var byNode = progressByNode();

@@ -25,6 +25,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -54,7 +55,8 @@ public final class StatisticsCollector implements Worker.Owner, AutoCloseable {
   /**
    * Longest time between two updates that is believed; a longer one means that the clock jumped.
    */
-  private static final Duration MAX_INTERVAL = INTERVAL.multipliedBy(10);
+  private static final Duration MAX_INTERVAL =
+      Activity.CHECK_INTERVAL.plus(INTERVAL.multipliedBy(10));
 
   /** The downtime of failed disks that is worth a write while their outage goes on. */
   private static final Duration MAX_UNSAVED_DOWNTIME = Duration.ofHours(1);
@@ -128,7 +130,7 @@ public final class StatisticsCollector implements Worker.Owner, AutoCloseable {
   }
 
   public void begin() {
-    loop.start();
+    loop.start(index.activity());
   }
 
   public FailureStatistics failureStatistics() {

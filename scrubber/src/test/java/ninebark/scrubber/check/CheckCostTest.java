@@ -26,6 +26,7 @@ import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.ShardDisk;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.fixture.ComputedDisk;
 import ninebark.storagenode.stripe.ComputedStripes;
 import org.junit.jupiter.api.Test;
@@ -53,7 +54,7 @@ class CheckCostTest {
         id -> Optional.of(disks.get(id)),
         index,
         new ReportedLosses(onLoss::accept),
-        new ScrubControl(() -> now, () -> true),
+        new ScrubControl(() -> now, () -> true, Activity.constant()),
         () -> false,
         () -> now,
         new SimpleMeterRegistry());

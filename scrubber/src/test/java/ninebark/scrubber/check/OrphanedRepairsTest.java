@@ -25,6 +25,7 @@ import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DamageListener;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.background.Activity;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,7 +120,7 @@ class OrphanedRepairsTest {
         .hasSize(Math.min(flippedCount + 1, PendingDamage.MAX_LISTED));
 
     try (var leader = repairer()) {
-      leader.start();
+      leader.start(Activity.constant());
       assertThat(verify(leader, () -> nanos)).isTrue();
     }
 

@@ -38,6 +38,7 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
+import ninebark.storagenode.background.Activity;
 
 /** The real index with disks in memory and a consistency checker. */
 final class SimulatedStore {
@@ -86,7 +87,7 @@ final class SimulatedStore {
             cluster::disk,
             index,
             new ReportedLosses(losses::add, () -> false, losses),
-            new ScrubControl(() -> now, () -> leads),
+            new ScrubControl(() -> now, () -> leads, Activity.constant()),
             () -> false,
             () -> now,
             new SimpleMeterRegistry());

@@ -21,6 +21,7 @@ import ninebark.erasure.ShardSet;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -101,7 +102,7 @@ class RepairerTest {
       losses.forEach(repair::report);
       assertThat(repair.status().openByRemainingRedundancy())
           .isEqualTo(Map.of(0, STRIPES / 3, 1, STRIPES / 3, 2, STRIPES / 3));
-      repair.start();
+      repair.start(Activity.constant());
       awaitAllWhole(repair);
     }
     Map<StripeKey, Integer> lostCounts = new LinkedHashMap<>();
@@ -115,7 +116,7 @@ class RepairerTest {
     interruptsOnce.set(true);
     try (var repair = repair(1, List.of())) {
       losses().forEach(repair::report);
-      repair.start();
+      repair.start(Activity.constant());
       awaitAllWhole(repair);
     }
     assertThat(interruptsOnce).isFalse();
@@ -138,7 +139,7 @@ class RepairerTest {
           };
       var repair = repair(4, unfinished);
       try (repair) {
-        repair.start();
+        repair.start(Activity.constant());
         while (!repair.losses().isEmpty() && !steps.await(1, TimeUnit.MILLISECONDS)) {
           // The process stops in the middle of its repairs.
         }

@@ -32,6 +32,7 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StoredShard;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.Backlog;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,7 +55,8 @@ class DiskScrubTest {
   private volatile Instant now = Instant.parse("2026-11-21T00:00:00Z");
   private final InstantSource clock = () -> now;
   private final AtomicBoolean isBackgroundLeader = new AtomicBoolean(true);
-  private final ScrubControl control = new ScrubControl(clock, isBackgroundLeader::get);
+  private final ScrubControl control =
+      new ScrubControl(clock, isBackgroundLeader::get, Activity.constant());
   private volatile boolean urgent;
 
   /** The groups whose stripes are compared: none, so that each read is one of the scrub itself. */

@@ -1,6 +1,7 @@
 package ninebark.storagenode.background;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,6 +39,10 @@ public final class Activity {
   private final Queue<Thread> waiting = new ConcurrentLinkedQueue<>();
   private final Duration settlingTime;
   private final AtomicLong lastDemandNanos = new AtomicLong();
+  private volatile Optional<Rest> lastRest = Optional.empty();
+
+  /** The time from the last demand before a rest to the demand that has ended it. */
+  private record Rest(long fromNanos, long untilNanos) {}
 
   /** Work in progress, which keeps the process awake. It must be closed exactly once. */
   public interface Demand extends AutoCloseable {
@@ -67,8 +72,8 @@ public final class Activity {
 
   /** Keeps the process awake until the result is closed, and for the settling time afterwards. */
   public Demand begin() {
+    noteDemand();
     demandCount.incrementAndGet();
-    noteChange();
     return () -> {
       noteDemand();
       demandCount.decrementAndGet();
@@ -82,6 +87,10 @@ public final class Activity {
 
   /** Keeps the process awake for the rest of a settling time that has begun in another process. */
   public void stayAwake(Duration time) {
+    long before = lastDemandNanos.get();
+    if (isResting()) {
+      lastRest = Optional.of(new Rest(before, elapsedNanos()));
+    }
     long ageNanos = time.compareTo(settlingTime) < 0 ? settlingTime.minus(time).toNanos() : 0;
     lastDemandNanos.accumulateAndGet(elapsedNanos() - ageNanos, Math::max);
     noteChange();
@@ -106,6 +115,28 @@ public final class Activity {
   }
 
   /**
+   * Returns for how long something that was up to date a while ago may have been outdated. Clients
+   * change nothing during a rest, so the time until the end of that rest does not count.
+   *
+   * @return zero if the process rests, and has had no demand within this age
+   */
+  public Duration withoutRest(Duration age) {
+    long now = elapsedNanos();
+    var rest = isResting() ? Optional.of(new Rest(lastDemandNanos.get(), now)) : lastRest;
+    return rest.filter(last -> age.compareTo(Duration.ofNanos(now - last.fromNanos)) <= 0)
+        .map(last -> Duration.ofNanos(now - last.untilNanos))
+        .filter(awake -> awake.compareTo(age) < 0)
+        .orElse(age);
+  }
+
+  /** A check has a second round, which notices the probes of the first that have not returned. */
+  private static Duration untilCheck(long elapsedNanos) {
+    long sinceCheck = elapsedNanos % CHECK_INTERVAL.toNanos();
+    return (sinceCheck < SETTLING_TIME.toNanos() ? SETTLING_TIME : CHECK_INTERVAL)
+        .minusNanos(sinceCheck);
+  }
+
+  /**
    * The waiting of one worker. Most workers use it through {@link BackgroundLoop}.
    *
    * <p>Threads: one awaits, and any may name due times. Invariant: whatever happens after {@link
@@ -119,6 +150,7 @@ public final class Activity {
 
     private volatile Thread waiter;
     private long seenChangeCount;
+    private long seenCheckCount;
 
     /** Asks for a round after this time at the latest. The next round cancels the request. */
     public void dueIn(Duration delay) {
@@ -131,8 +163,12 @@ public final class Activity {
       }
     }
 
-    /** Returns when there is a reason for the next round; at once while the process is awake. */
-    public void await(Activity activity) throws InterruptedException {
+    /**
+     * Returns when there is a reason for the next round; at once while the process is awake.
+     *
+     * @return true if that round should probe, because the process is awake or a check has begun
+     */
+    public boolean await(Activity activity) throws InterruptedException {
       while (nanosToWait(activity) > 0) {
         waiter = Thread.currentThread();
         activity.waiting.add(waiter);
@@ -146,10 +182,12 @@ public final class Activity {
       }
       dueNanos.set(Long.MAX_VALUE);
       seenChangeCount = activity.changeCount.get();
-      dueIn(
-          activity.isResting()
-              ? CHECK_INTERVAL.minusNanos(activity.elapsedNanos() % CHECK_INTERVAL.toNanos())
-              : Duration.ZERO);
+      boolean isAwake = !activity.isResting();
+      long now = activity.elapsedNanos();
+      dueIn(isAwake ? Duration.ZERO : untilCheck(now));
+      long checkCount = seenCheckCount;
+      seenCheckCount = now / CHECK_INTERVAL.toNanos();
+      return isAwake || seenCheckCount != checkCount;
     }
 
     private long nanosToWait(Activity activity) {

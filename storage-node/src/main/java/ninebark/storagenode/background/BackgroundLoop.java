@@ -55,14 +55,26 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
         Thread.ofVirtual().name(name).unstarted(() -> rounds.supervise(failureDelay, this::loop));
   }
 
+  /** Starts a loop that tidies up once the process has come to rest, and after its work at rest. */
+  public static BackgroundLoop atRest(String name, Activity process, Runnable task) {
+    var loop =
+        new BackgroundLoop(
+            name,
+            Cost.CONSTANT,
+            Activity.SETTLING_TIME,
+            () -> {
+              if (process.isResting()) {
+                task.run();
+              }
+              return Activity.SETTLING_TIME;
+            });
+    loop.start(process);
+    return loop;
+  }
+
   /** See {@link WorkerRounds#reportBacklog}. */
   public void reportBacklog(Supplier<Backlog> source) {
     rounds.reportBacklog(source);
-  }
-
-  /** Starts a loop that never rests. */
-  public void start() {
-    start(Activity.constant());
   }
 
   public void start(Activity process) {

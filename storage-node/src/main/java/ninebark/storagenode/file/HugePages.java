@@ -14,6 +14,10 @@ import java.util.Optional;
  */
 public final class HugePages {
   private static final long HUGE_BYTES = 2 << 20;
+
+  /** The largest ordinary page of any processor. */
+  private static final long LARGEST_SMALL_BYTES = 64 << 10;
+
   private static final int MADV_DONTNEED = 4;
   private static final int MADV_HUGEPAGE = 14;
   private static final Optional<MethodHandle> MADVISE =
@@ -33,18 +37,31 @@ public final class HugePages {
       return arena.allocate(bytes, DiskFile.PAGE_BYTES);
     }
     var memory = arena.allocate(bytes, HUGE_BYTES);
+    // Only a hint: the memory is usable even if the calls fail. Java has already filled it with
+    // zeros in small pages. The second call releases those, and Linux provides zeroed huge pages
+    // on the next access.
+    // Linux rounds the length up to whole pages, which would clear the memory behind this buffer.
+    var whole = memory.asSlice(0, bytes / HUGE_BYTES * HUGE_BYTES);
+    if (advise(whole, MADV_HUGEPAGE)) {
+      discard(whole);
+    }
+    return memory;
+  }
+
+  /** Returns the pages of a buffer to the system. It stays usable, but its content is lost. */
+  public static void discard(MemorySegment memory) {
+    long skipped = Math.floorMod(-memory.address(), LARGEST_SMALL_BYTES);
+    long whole = (memory.byteSize() - skipped) / LARGEST_SMALL_BYTES * LARGEST_SMALL_BYTES;
+    if (whole > 0 && MADVISE.isPresent()) {
+      var _ = advise(memory.asSlice(skipped, whole), MADV_DONTNEED);
+    }
+  }
+
+  private static boolean advise(MemorySegment pages, int advice) {
     try {
-      // Only a hint: the memory is usable even if the calls fail. Java has already filled it with
-      // zeros in small pages. The second call releases those, and Linux provides zeroed huge pages
-      // on the next access.
-      // Linux rounds the length up to whole pages, which would clear the memory behind this buffer.
-      long whole = bytes / HUGE_BYTES * HUGE_BYTES;
-      if ((int) MADVISE.get().invokeExact(memory, whole, MADV_HUGEPAGE) == 0) {
-        int _ = (int) MADVISE.get().invokeExact(memory, whole, MADV_DONTNEED);
-      }
+      return (int) MADVISE.orElseThrow().invokeExact(pages, pages.byteSize(), advice) == 0;
     } catch (Throwable bug) {
       throw new AssertionError("madvise: linked with a wrong signature", bug);
     }
-    return memory;
   }
 }

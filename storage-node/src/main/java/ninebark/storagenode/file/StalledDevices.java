@@ -32,7 +32,7 @@ public final class StalledDevices {
   private static final Logger LOG = LoggerFactory.getLogger(StalledDevices.class);
 
   /** A device that does not complete a write for this long is stalled. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /** Devices respond within this time after the process itself was paused. */
   private static final Duration GRACE_PERIOD = Duration.ofSeconds(1);

@@ -29,7 +29,7 @@ final class DeviceMonitor {
   /** A device that does not respond for this long counts as offline. */
   static final Duration OFFLINE_AFTER = Duration.ofSeconds(30);
 
-  /** A disk without writes for this long gets a probe. */
+  /** A disk without writes for this long gets a probe, unless its process rests. */
   static final Duration PROBE_INTERVAL = Duration.ofSeconds(10);
 
   /** A slow write is soon followed by a probe, which shows whether the device is still slow. */
@@ -147,12 +147,16 @@ final class DeviceMonitor {
     return Duration.ofNanos(fastestRecentWriteNanos);
   }
 
+  boolean maySleep() {
+    return spinUpTime.isPositive();
+  }
+
   /** Returns true if the device has been idle for so long that it needs a probe. */
   boolean isProbeDue() {
     long idleNanos = nanos.getAsLong() - lastWriteEnd;
     return lastWriteNanos >= SLOW_WRITE.toNanos()
         ? idleNanos >= SLOW_PROBE_INTERVAL.toNanos()
-        : spinUpTime.isZero() && idleNanos >= PROBE_INTERVAL.toNanos();
+        : !maySleep() && idleNanos >= PROBE_INTERVAL.toNanos();
   }
 
   /** Writes and syncs a block of test data. Writer only. */

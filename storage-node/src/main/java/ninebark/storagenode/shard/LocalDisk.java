@@ -14,8 +14,10 @@ import java.util.function.Supplier;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.DriveUse;
@@ -128,6 +130,10 @@ final class LocalDisk implements AutoCloseable {
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread maintainer;
   private final DiskGauges gauges;
+  private final Activity.Watch watch = new Activity.Watch();
+
+  /** Set before the maintenance thread starts. */
+  private Activity activity;
 
   /** Changed by the maintenance thread only. */
   private volatile State state;
@@ -143,8 +149,14 @@ final class LocalDisk implements AutoCloseable {
 
   private volatile UUID incarnation;
 
-  /** Used by the maintenance thread only. */
+  /** Used by the maintenance thread only, like the next three fields. */
   private String lastFailure = "";
+
+  private DiskState reportedState = DiskState.UP;
+  private long seenLiveBytes;
+
+  /** True while there may be space to free, which goes on even if the process rests. */
+  private boolean hasWork;
 
   /**
    * @param store empty if the disk could not be opened for the reason in {@code offlineStatus}
@@ -179,7 +191,8 @@ final class LocalDisk implements AutoCloseable {
             .unstarted(this::run);
   }
 
-  void start() {
+  void start(Activity process) {
+    activity = process;
     maintainer.start();
   }
 
@@ -199,6 +212,7 @@ final class LocalDisk implements AutoCloseable {
   /** See {@link ninebark.storagenode.Disks#replace}. */
   void replace() {
     replacing = true;
+    watch.dueIn(Duration.ZERO);
   }
 
   /** See {@link ninebark.storagenode.Disks#cancelReplacement}. */
@@ -232,9 +246,13 @@ final class LocalDisk implements AutoCloseable {
     try {
       while (!closing.await(
           (state instanceof Online ? interval : SEARCH_INTERVAL).toNanos(), TimeUnit.NANOSECONDS)) {
+        boolean mayProbe = watch.await(activity);
+        if (closing.getCount() == 0) {
+          return;
+        }
         try {
           switch (state) {
-            case Online(var open) -> maintain(open);
+            case Online(var open) -> maintain(open, mayProbe);
             case Offline offline -> reopen(offline.previous());
           }
           lastFailure = "";
@@ -243,9 +261,22 @@ final class LocalDisk implements AutoCloseable {
         } catch (RuntimeException bug) {
           LOG.error("internal error in the maintenance of disk {}", location.disk(), bug);
         }
+        reportState();
       }
     } catch (InterruptedException _) {
       // Only the end of the process interrupts this thread.
+    }
+  }
+
+  /** Wakes the process if the state has changed. The maintenance of a faulty disk never rests. */
+  private void reportState() {
+    var now = store().map(ShardStore::state).orElse(DiskState.OFFLINE);
+    if (now != reportedState) {
+      reportedState = now;
+      activity.noteDemand();
+    }
+    if (now != DiskState.UP || !lastFailure.isEmpty() || hasWork) {
+      watch.dueIn(Duration.ZERO);
     }
   }
 
@@ -258,10 +289,17 @@ final class LocalDisk implements AutoCloseable {
     }
   }
 
-  private void maintain(ShardStore open) throws IOException {
+  private void maintain(ShardStore open, boolean mayProbe) throws IOException {
     if (replacing) {
       LOG.warn("disk {} at {} is closed for its replacement", location.disk(), drive);
       closeStore(open, DiskFault.CLOSING);
+      return;
+    }
+    if (open.liveBytes() != seenLiveBytes) {
+      seenLiveBytes = open.liveBytes();
+      hasWork = true;
+    }
+    if (open.maySleep() && activity.isResting() && !hasWork && open.state() == DiskState.UP) {
       return;
     }
     var absence = open.absence();
@@ -276,7 +314,10 @@ final class LocalDisk implements AutoCloseable {
           open.status().fault().filter(DiskFault.SHORTAGE::equals).orElse(DiskFault.IO_ERROR));
     } else {
       open.setSlow(isSlow(open.fastestRecentWrite()));
-      open.maintain();
+      hasWork = open.maintain();
+      if (mayProbe || !open.state().isSound()) {
+        open.probeIfIdle();
+      }
     }
   }
 
@@ -366,6 +407,7 @@ final class LocalDisk implements AutoCloseable {
   @Override
   public void close() {
     closing.countDown();
+    watch.dueIn(Duration.ZERO);
     boolean isStalled = status().fault().equals(Optional.of(DiskFault.STALLED));
     gauges.close();
     var ending =

@@ -32,6 +32,7 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.ShardDisk;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.DeviceClass;
@@ -101,7 +102,8 @@ public final class LocalDisks implements Disks {
       UUID cluster,
       ShardStoreConfig config,
       RocksMemory memory,
-      MeterRegistry registry) {
+      MeterRegistry registry,
+      Activity activity) {
     ShardStore open(Found found, ReplayProgress progress) throws IOException {
       return LocalDisks.open(found.folder, found.identity, config, memory, registry, progress);
     }
@@ -210,7 +212,7 @@ public final class LocalDisks implements Disks {
       disk.replace();
     }
     disks.put(location.disk(), disk);
-    disk.start();
+    disk.start(opener.activity);
   }
 
   /** Returns the write times of all other disks that have been written to lately. */
@@ -427,7 +429,7 @@ public final class LocalDisks implements Disks {
       RocksMemory memory,
       MeterRegistry registry)
       throws IOException {
-    var opener = new DiskOpener(dataFolder, cluster, config, memory, registry);
+    var opener = new DiskOpener(dataFolder, cluster, config, memory, registry, Activity.constant());
     return open(opener, expected, ReplayProgress.UNTIL_DONE, false);
   }
 
@@ -441,12 +443,13 @@ public final class LocalDisks implements Disks {
       List<DiskLocation> expected,
       ShardStoreConfig config,
       RocksMemory memory,
-      MeterRegistry registry)
+      MeterRegistry registry,
+      Activity activity)
       throws IOException {
     warnOfSmallHeap(expected);
     var deadline = Deadline.after(REBUILD_WAIT);
-    return open(
-        dataFolder, cluster, expected, config, memory, registry, _ -> !deadline.left().isZero());
+    var opener = new DiskOpener(dataFolder, cluster, config, memory, registry, activity);
+    return open(opener, expected, _ -> !deadline.left().isZero(), true);
   }
 
   private static void warnOfSmallHeap(List<DiskLocation> disks) {
@@ -469,7 +472,7 @@ public final class LocalDisks implements Disks {
       MeterRegistry registry,
       ReplayProgress progress)
       throws IOException {
-    var opener = new DiskOpener(dataFolder, cluster, config, memory, registry);
+    var opener = new DiskOpener(dataFolder, cluster, config, memory, registry, Activity.constant());
     return open(opener, expected, progress, true);
   }
 

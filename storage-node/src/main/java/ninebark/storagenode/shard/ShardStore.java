@@ -367,8 +367,8 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   }
 
   /**
-   * Runs one round of maintenance: checks the free space, probes a suspect or idle disk, and frees
-   * the space of erased shards. Returns true if there is more to do at once.
+   * Runs one round of maintenance: checks the free space, probes a suspect disk, and frees the
+   * space of erased shards. Returns true if there is more to do at once.
    */
   @Cost.Declared(Cost.PER_CHANGE)
   public boolean maintain() throws IOException {
@@ -386,8 +386,6 @@ public final class ShardStore implements ShardDisk, DiskInspector {
       }
       if (log.state() == DiskState.SUSPECT) {
         runOnWriter(log::probe);
-      } else if (device.isProbeDue()) {
-        runOnWriter(log::probeIdle);
       }
       return log.state() != DiskState.SUSPECT && freeSpace();
     } finally {
@@ -404,6 +402,22 @@ public final class ShardStore implements ShardDisk, DiskInspector {
       }
     } while (!end.left().isZero());
     return true;
+  }
+
+  /** Makes a small synced write, unless the device has recently shown that it accepts writes. */
+  void probeIfIdle() throws IOException {
+    if (fileSystemFault.isEmpty() && device.isProbeDue()) {
+      runOnWriter(log::probeIdle);
+    }
+  }
+
+  boolean maySleep() {
+    return device.maySleep();
+  }
+
+  /** Returns the bytes of the shards that are not erased, without asking the file system. */
+  long liveBytes() {
+    return log.containers().totals().liveBytes();
   }
 
   private boolean isWritable() {

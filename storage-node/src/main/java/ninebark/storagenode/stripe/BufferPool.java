@@ -79,6 +79,18 @@ final class BufferPool {
     reserveCount = wanted;
   }
 
+  /** Returns the memory of unused buffers to the system, until they are used again. */
+  void discardIdle() {
+    for (int left = idle.size(); left > 0 && permits.tryAcquire(1); left--) {
+      var buffer = idle.pollLast();
+      if (buffer != null) {
+        HugePages.discard(buffer);
+        idle.addFirst(buffer);
+      }
+      permits.release(1);
+    }
+  }
+
   boolean isMostlyFree() {
     return 2 * usedBytes() < count * bufferBytes;
   }

@@ -86,26 +86,26 @@ final class PackStore implements Packs {
    * disk.
    */
   private record Readers(BufferPool buffers, Semaphore turns) {
-    Readers(Arena arena, int bufferBytes, int count, int spareCount) {
+    Readers(StripeStore store, int bufferBytes, int count, int spareCount) {
       this(
-          new BufferPool(arena, bufferBytes, (long) bufferBytes * (count + spareCount)),
+          store.newPool(bufferBytes, (long) bufferBytes * (count + spareCount)),
           new Semaphore(count, true));
     }
   }
 
-  PackStore(StripeStore store, Arena arena, Optional<PackNodes> nodes) {
+  PackStore(StripeStore store, Optional<PackNodes> nodes) {
     this.store = store;
     this.nodes = nodes;
     shortReads =
         new Readers(
-            arena, EncryptedLength.of(store.config.internal().pieceBytes()), READS_AT_ONCE, 4);
+            store, EncryptedLength.of(store.config.internal().pieceBytes()), READS_AT_ONCE, 4);
     // Packs take their memory beside that of uploads. So a server whose buffers had to be reduced
     // fills one pack at a time, and reads one long blob at a time.
     long writeBytes = store.config.writeMemoryBytes();
     boolean isTight = writeBytes < StripeConfig.DEFAULT.writeMemoryBytes();
     longReads =
         new Readers(
-            arena,
+            store,
             EncryptedLength.of(store.config.stripeBytes()),
             isTight ? 1 : LONG_READS_AT_ONCE,
             1);

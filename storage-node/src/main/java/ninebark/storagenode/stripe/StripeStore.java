@@ -101,6 +101,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
   final StripeMetrics metrics;
 
   private final Arena arena = Arena.ofShared();
+  private final List<BufferPool> pools = new ArrayList<>();
   final BufferPool smallStripeBuffers;
   final BufferPool largeStripeBuffers;
   final PackBuffers packBuffers;
@@ -206,32 +207,26 @@ public final class StripeStore implements Stripes, AutoCloseable {
     // A quarter is for small buffers. A writer that holds a small buffer and waits for a large one
     // never blocks the return of large ones.
     smallStripeBuffers =
-        new BufferPool(
-            arena,
+        newPool(
             StripeShape.bufferBytes(config.internal().smallStripeBytes()),
             config.writeMemoryBytes() / 4);
     largeStripeBuffers =
-        new BufferPool(
-            arena,
-            StripeShape.bufferBytes(config.stripeBytes()),
-            config.writeMemoryBytes() * 3 / 4);
+        newPool(StripeShape.bufferBytes(config.stripeBytes()), config.writeMemoryBytes() * 3 / 4);
     packBuffers =
         new PackBuffers(
             services.packMemoryBytes(), 2 * config.writeMemoryBytes(), System::nanoTime);
     encodingMemory = new FairSemaphore(encodingMemoryBytes());
-    smallPieceBuffers = new BufferPool(arena, SMALL_PIECE_BYTES, config.readMemoryBytes() / 4);
+    smallPieceBuffers = newPool(SMALL_PIECE_BYTES, config.readMemoryBytes() / 4);
     long pieceBytes =
         (long) Math.max(config.internal().pieceBytes(), FrameTable.FRAME_BYTES) + TAGS_BYTES;
-    pieceBuffers = new BufferPool(arena, pieceBytes, config.readMemoryBytes() * 3 / 4);
+    pieceBuffers = newPool(pieceBytes, config.readMemoryBytes() * 3 / 4);
     // Frames begin and end within encrypted blocks, which are read whole.
     compressedPieceBuffers =
-        new BufferPool(
-            arena, pieceBytes + 2L * EncryptedLength.BLOCK_BYTES, config.readMemoryBytes() / 4);
-    remotePieceBuffers = new BufferPool(arena, pieceBytes, config.readMemoryBytes() / 4);
+        newPool(pieceBytes + 2L * EncryptedLength.BLOCK_BYTES, config.readMemoryBytes() / 4);
+    remotePieceBuffers = newPool(pieceBytes, config.readMemoryBytes() / 4);
     remoteCompressedBuffers =
-        new BufferPool(arena, compressedPieceBuffers.bufferBytes(), config.readMemoryBytes() / 8);
-    reconstructionBuffers =
-        new BufferPool(arena, ShardReconstruction.BUFFER_BYTES, REPAIR_MEMORY_BYTES);
+        newPool(compressedPieceBuffers.bufferBytes(), config.readMemoryBytes() / 8);
+    reconstructionBuffers = newPool(ShardReconstruction.BUFFER_BYTES, REPAIR_MEMORY_BYTES);
     zeros =
         arena.allocate(
             Math.max(ShardReconstruction.BUFFER_BYTES, 2L * StripeShape.SHARD_TARGET_BYTES), 64);
@@ -245,7 +240,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
     metrics.registerPool("remote-piece", remotePieceBuffers);
     metrics.registerPool("remote-compressed-piece", remoteCompressedBuffers);
     metrics.registerPool("rebuild", reconstructionBuffers);
-    packs = new PackStore(this, arena, services.packNodes());
+    packs = new PackStore(this, services.packNodes());
   }
 
   long encodingMemoryBytes() {
@@ -592,6 +587,17 @@ public final class StripeStore implements Stripes, AutoCloseable {
           disk,
           failure);
     }
+  }
+
+  /** Creates a pool during the construction of this store. */
+  BufferPool newPool(long bufferBytes, long totalBytes) {
+    pools.add(new BufferPool(arena, bufferBytes, totalBytes));
+    return pools.getLast();
+  }
+
+  /** Returns the memory of unused buffers to the system. */
+  public void discardIdleBuffers() {
+    pools.forEach(BufferPool::discardIdle);
   }
 
   /** Waits for open writers and readers, then releases all memory. */

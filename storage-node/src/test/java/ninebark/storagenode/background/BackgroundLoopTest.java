@@ -32,7 +32,7 @@ class BackgroundLoopTest {
                     yield NEVER;
                   }
                 })) {
-      loop.start();
+      loop.start(Activity.constant());
       third.await();
       assertThat(loop.status().failedCount()).isEqualTo(2);
     }
@@ -60,7 +60,7 @@ class BackgroundLoopTest {
                     yield NEVER;
                   }
                 })) {
-      loop.start();
+      loop.start(Activity.constant());
       third.await();
       // The second interrupt hits a pause. As a failure, it would be reported until the next round.
       assertThat(loop.status().failedCount()).isOne();
@@ -86,7 +86,7 @@ class BackgroundLoopTest {
               }
               return NEVER;
             });
-    loop.start();
+    loop.start(Activity.constant());
     begun.await();
     loop.close();
     assertThat(ended).isTrue();

@@ -20,6 +20,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
@@ -177,7 +178,7 @@ class LocalDisksTest {
             Duration.ofSeconds(1),
             new SimpleMeterRegistry())) {
       disk.set(failing);
-      failing.start();
+      failing.start(Activity.constant());
       await(() -> faults.size() >= 3);
     }
     assertThat(faults).startsWith(DiskFault.REBUILDING, DiskFault.IO_ERROR, DiskFault.REBUILDING);

@@ -10,6 +10,7 @@ import java.util.UUID;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.SimulatedFiles;
 import ninebark.storagenode.file.TimedFiles;
@@ -91,7 +92,7 @@ public final class SimulatedNodeDisk {
             List::of,
             MAINTENANCE_INTERVAL,
             new SimpleMeterRegistry());
-    disk.start();
+    disk.start(Activity.constant());
     running = Optional.of(disk);
   }
 

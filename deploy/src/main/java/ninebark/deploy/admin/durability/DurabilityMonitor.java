@@ -152,7 +152,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(index.activity());
   }
 
   private LiveClaims.Snapshot snapshot() {

@@ -83,6 +83,9 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   /** The search for buckets that need another store reads the rows of all buckets. */
   private static final int COLLECTIONS_PER_SEARCH = 15;
 
+  /** Some findings come and go with time alone, so scraped metrics are renewed at rest too. */
+  private static final Duration SCRAPED_INTERVAL = Duration.ofMinutes(1);
+
   private static final int MAX_MIGRATING = 1_000;
 
   /** A slow part is reported after so many collections, so that a single delay raises no alarm. */
@@ -267,7 +270,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   public static StatusCollector start(Sources sources, InstantSource clock, MeterRegistry meters) {
     var collector = new StatusCollector(sources, clock, meters);
-    collector.loop.start();
+    collector.loop.start(sources.index().activity());
     return collector;
   }
 
@@ -426,6 +429,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   }
 
   private StatusEvaluation newest() {
+    loop.dueIn(SCRAPED_INTERVAL);
     return newest.orElseGet(this::evaluate);
   }
 

@@ -8,6 +8,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import ninebark.storagenode.RootKeys;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -52,18 +53,20 @@ public final class KeyServiceMonitor implements Worker.Owner, AutoCloseable {
             });
   }
 
-  public void start() {
-    loop.start();
+  public void start(Activity activity) {
+    loop.start(activity);
   }
 
   /** Decrypts the file of the root key once more. */
   void verify() {
+    loop.dueIn(longestOutage.dividedBy(4));
     try {
       var _ = rootKey.read();
       lastSuccess = clock.instant();
       fault = Optional.empty();
       keys.setOutage(Optional.empty());
     } catch (IOException refused) {
+      loop.wake();
       var end = lastSuccess.plus(longestOutage);
       boolean isOver = !clock.instant().isBefore(end);
       fault =

@@ -10,11 +10,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import ninebark.deploy.setup.plan.MinioVolume;
 import ninebark.gateway.protocol.request.Address;
 import ninebark.gateway.services.declare.DeclaredBuckets;
 import ninebark.metadata.BucketName;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -39,26 +39,31 @@ public final class BucketFolders implements Worker.Owner, AutoCloseable {
   private final DeclaredBuckets buckets;
   private final Optional<WatchService> changes;
   private final BackgroundLoop loop =
-      new BackgroundLoop("bucket folders", Cost.CONSTANT, INTERVAL, this::round);
+      new BackgroundLoop("bucket folders", Cost.CONSTANT, INTERVAL, this::list);
+  private final BackgroundLoop events =
+      new BackgroundLoop("bucket folders", Cost.CONSTANT, INTERVAL, this::awaitFolder);
+  private final Activity activity;
   private final Set<Path> seen = new HashSet<>();
 
-  private BucketFolders(MinioVolume volume, DeclaredBuckets buckets) {
+  private BucketFolders(MinioVolume volume, DeclaredBuckets buckets, Activity activity) {
+    this.activity = activity;
     this.volume = volume;
     this.buckets = buckets;
     this.changes = watch(volume.root());
   }
 
   /** Creates the buckets of the present folders, and then waits for further folders. */
-  public static BucketFolders start(MinioVolume volume, DeclaredBuckets buckets)
+  public static BucketFolders start(MinioVolume volume, DeclaredBuckets buckets, Activity activity)
       throws IOException {
-    var folders = new BucketFolders(volume, buckets);
+    var folders = new BucketFolders(volume, buckets, activity);
     try {
       folders.createBuckets();
     } catch (IOException | RuntimeException failure) {
       folders.stopWatching();
       throw failure;
     }
-    folders.loop.start();
+    folders.loop.start(activity);
+    folders.changes.ifPresent(_ -> folders.events.start(activity));
     return folders;
   }
 
@@ -79,23 +84,26 @@ public final class BucketFolders implements Worker.Owner, AutoCloseable {
     }
   }
 
-  private Duration round() throws IOException, InterruptedException {
-    if (changes.isPresent()) {
-      try {
-        var key = changes.get().poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-        if (key != null) {
-          var _ = key.pollEvents();
-          key.reset();
-        }
-      } catch (ClosedWatchServiceException stopping) {
-        return INTERVAL;
-      }
+  private Duration list() throws IOException {
+    if (!activity.isResting()) {
+      createBuckets();
     }
-    createBuckets();
-    return changes.isPresent() ? Duration.ZERO : INTERVAL;
+    return INTERVAL;
   }
 
-  private void createBuckets() throws IOException {
+  private Duration awaitFolder() throws IOException, InterruptedException {
+    try {
+      var key = changes.orElseThrow().take();
+      var _ = key.pollEvents();
+      key.reset();
+    } catch (ClosedWatchServiceException stopping) {
+      return INTERVAL;
+    }
+    createBuckets();
+    return Duration.ZERO;
+  }
+
+  private synchronized void createBuckets() throws IOException {
     var folders = volume.folders();
     seen.retainAll(Set.copyOf(folders));
     for (var folder : folders) {
@@ -132,6 +140,7 @@ public final class BucketFolders implements Worker.Owner, AutoCloseable {
       stopWatching();
     } finally {
       loop.close();
+      events.close();
     }
   }
 }

@@ -41,6 +41,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.StoreClock;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.background.Activity;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -634,6 +635,11 @@ public final class Identities
   /** Stores when the access keys of users were used, where that has changed by an hour. */
   public void storeKeyUses() throws IOException {
     while (commit(keyUses::addTo)) {}
+  }
+
+  /** Returns the activity of this process, which each change of identities wakes. */
+  public Activity activity() {
+    return index.activity();
   }
 
   @Override

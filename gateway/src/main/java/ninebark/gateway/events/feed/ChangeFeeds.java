@@ -103,7 +103,7 @@ public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
   public void start(BooleanSupplier isBackgroundLeader) {
     this.isBackgroundLeader = isBackgroundLeader;
     senders.forEach(sender -> sender.setLeader(isBackgroundLeader));
-    loop.start();
+    loop.start(index.activity());
   }
 
   private Duration run() throws IOException, InterruptedException {
@@ -121,10 +121,13 @@ public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
     for (var sender : senders) {
       sender.runRound(sendable);
     }
-    findAging(feeds);
+    // Old changes can wait, because no feed grows during a rest.
+    if (!index.activity().isResting()) {
+      findAging(feeds);
+    }
     advance(feeds);
     keptBytes = estimateBytes(feeds);
-    return INTERVAL;
+    return sendable.isEmpty() ? INTERVAL : loop.dueIn(INTERVAL);
   }
 
   /** Returns the number of the last change that all consumers have received. */
@@ -158,6 +161,7 @@ public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
     }
     var now = clock.instant();
     for (var feed : feeds) {
+      feed.due().ifPresent(due -> loop.dueIn(Duration.between(now, due)));
       if (feed.due().filter(due -> !due.isAfter(now)).isPresent()
           || (feed.watched().isEmpty() && feed.removed() < received(feed))) {
         commands.add(advancing(feed));

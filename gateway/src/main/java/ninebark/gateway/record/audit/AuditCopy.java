@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -96,7 +97,9 @@ public final class AuditCopy implements Worker.Owner, AutoCloseable {
   public static AuditCopy start(Path folder, AuditWriter log, AuditDestination destination)
       throws IOException {
     var copy = new AuditCopy(folder, log::lastLine, destination);
-    copy.loop.start();
+    // Only new lines concern this loop, so it rests whatever else the process does.
+    log.onLines(copy.loop::wake);
+    copy.loop.start(new Activity(Duration.ZERO));
     return copy;
   }
 
@@ -128,7 +131,7 @@ public final class AuditCopy implements Worker.Owner, AutoCloseable {
         LOG.warn("the audit log cannot be copied, and will be later; {}", reason);
       }
       failure = Optional.of(reason);
-      return INTERVAL;
+      return loop.dueIn(INTERVAL);
     }
   }
 

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -51,6 +52,8 @@ public final class AuditWriter implements AuditLog, AutoCloseable {
   private final Duration closeTimeout;
   private final Thread writer;
   private final Counter lostCounter;
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private volatile boolean isStopping;
   private volatile boolean closing;
 
   /** The last line that is durable. */
@@ -132,6 +135,11 @@ public final class AuditWriter implements AuditLog, AutoCloseable {
     return lastLine;
   }
 
+  /** Adds a listener that is called whenever further lines are durable. */
+  void onLines(Runnable listener) {
+    listeners.add(listener);
+  }
+
   /** Returns why events are lost now; empty if the log works. */
   public Optional<String> failure() {
     return failure;
@@ -146,7 +154,9 @@ public final class AuditWriter implements AuditLog, AutoCloseable {
     while (!closing || !queue.isEmpty()) {
       try {
         var events = new ArrayList<AuditEvent>();
-        var first = queue.poll(RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        boolean isIdle = denials.isEmpty() && lost.get() == 0 && !isStopping;
+        var first =
+            isIdle ? queue.take() : queue.poll(RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         if (first != null) {
           events.add(first);
           queue.drainTo(events, MAX_BATCH - 1);
@@ -213,6 +223,7 @@ public final class AuditWriter implements AuditLog, AutoCloseable {
       files.append(all);
       lastLine = lastLine(files);
       lost.addAndGet(-missing);
+      listeners.forEach(Runnable::run);
       if (failure.isPresent()) {
         LOG.info("the audit log works again; {} events were lost", missing);
         failure = Optional.empty();
@@ -229,6 +240,7 @@ public final class AuditWriter implements AuditLog, AutoCloseable {
   /** Writes the events that wait. */
   @Override
   public void close() throws IOException {
+    isStopping = true;
     // Once closing is true, the thread ends as soon as no event waits, so the last one comes first.
     add(internal("ninebark:stop"));
     closing = true;

@@ -114,7 +114,7 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
    */
   void start(BooleanSupplier isLeader) {
     isBackgroundLeader = isLeader;
-    loop.start();
+    loop.start(index.activity());
   }
 
   /** Returns the buckets whose comparison fails, if this process compares them. */
@@ -124,6 +124,9 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
 
   private Duration run() throws IOException, InterruptedException {
     statuses = SiteStatus.all(index);
+    if (statuses.stream().anyMatch(site -> site.reported().isPresent())) {
+      loop.dueIn(SiteVerifier.RESTING_REPORT_INTERVAL);
+    }
     if (!isBackgroundLeader.getAsBoolean()) {
       closeSites();
       return INTERVAL;

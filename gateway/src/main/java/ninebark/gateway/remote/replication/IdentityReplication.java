@@ -93,7 +93,7 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
               ATTEMPTS,
               TIMEOUT);
       loop = new BackgroundLoop("identity replication", Cost.PER_CHANGE, RETRY_DELAY, this::run);
-      loop.start();
+      loop.start(identities.identities().activity());
     }
 
     private Duration run() throws InterruptedException {
@@ -111,12 +111,15 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
           compared = clock.instant();
           sent = identities.send(sent, this::send);
         }
+        if (!sent.different().isEmpty()) {
+          loop.dueIn(COMPARISON_INTERVAL);
+        }
         failure = Optional.empty();
         return INTERVAL;
       } catch (IOException | S3Exception failed) {
         var since = failure.map(ChangeSender.Failure::since).orElseGet(clock::instant);
         failure = Optional.of(new ChangeSender.Failure("", arn, since, reason(failed)));
-        return RETRY_DELAY;
+        return loop.dueIn(RETRY_DELAY);
       }
     }
 
@@ -194,6 +197,7 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
   /** Sends all identities to a store that may have lost some. */
   void sendAllAgain(URI endpoint) {
     Optional.ofNullable(copies.get(endpoint)).ifPresent(copy -> copy.isDoubted.set(true));
+    identities.identities().activity().noteChange();
   }
 
   /** Replicates no more changes to a store. */

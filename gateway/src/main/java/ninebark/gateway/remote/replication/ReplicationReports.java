@@ -72,7 +72,7 @@ public final class ReplicationReports implements Worker.Owner, AutoCloseable {
    */
   void start(BooleanSupplier isLeader) {
     isBackgroundLeader = isLeader;
-    loop.start();
+    loop.start(index.activity());
   }
 
   public static String key(BucketId bucket, String arn) {
@@ -99,6 +99,9 @@ public final class ReplicationReports implements Worker.Owner, AutoCloseable {
       hasResumed = true;
     }
     var state = state();
+    if (!state.failures.isEmpty()) {
+      loop.wake();
+    }
     if (!state.equals(saved)) {
       Reports.save(index, NAME, AdminJson.write(state));
     }

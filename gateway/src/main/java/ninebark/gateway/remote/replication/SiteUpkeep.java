@@ -97,7 +97,7 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
     identities.start(isBackgroundLeader);
     reports.start(isBackgroundLeader);
     antiEntropy.start(isBackgroundLeader);
-    loop.start();
+    loop.start(index.activity());
   }
 
   public ReplicatedBuckets buckets() {
@@ -140,7 +140,7 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
     for (var bucket : others) {
       hasSucceeded &= startNew(bucket, all);
     }
-    var least = hasSucceeded ? INTERVAL : LONG_INTERVAL;
+    var least = hasSucceeded ? INTERVAL : loop.dueIn(LONG_INTERVAL);
     var pause = PAUSE_PER_BUCKET.multipliedBy(Math.max(sources.size(), others.size()));
     return pause.compareTo(least) > 0 ? pause : least;
   }

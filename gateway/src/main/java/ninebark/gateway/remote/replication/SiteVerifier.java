@@ -40,6 +40,9 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
   /** Each report is a commit at the target. */
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(15);
 
+  /** The reports go on at rest, because each site must notice the loss of the other. */
+  static final Duration RESTING_REPORT_INTERVAL = Duration.ofSeconds(45);
+
   private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
 
   /** Time after which the next bucket has its turn. */
@@ -95,8 +98,8 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
   }
 
   SiteVerifier start() {
-    comparing.start();
-    reporting.start();
+    comparing.start(index.activity());
+    reporting.start(index.activity());
     return this;
   }
 
@@ -150,7 +153,7 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
         targets.progress().of(pair.bucket().id(), pair.target().arn()).refused().sum() > 0;
     return !compared.contains(pair.id())
         || failures.containsKey(pair.id())
-        || state.map(each -> each.isDue(clock.instant(), hasFailed)).orElse(true);
+        || state.map(each -> each.isDue(clock.instant(), hasFailed, index.activity())).orElse(true);
   }
 
   /** Returns false if the comparison has more steps. */
@@ -194,6 +197,7 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
         failed instanceof S3Client.RequestRefusedException refused
             ? "the comparison is refused: " + refused.reason()
             : Failures.describe(failed);
+    boolean isNew = !failures.containsKey(pair.id());
     failures.compute(
         pair.id(),
         (_, before) ->
@@ -202,12 +206,16 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
                 pair.target().arn(),
                 before == null ? clock.instant() : before.since(),
                 reason));
+    if (isNew) {
+      index.activity().noteDemand();
+    }
   }
 
   private Duration probeAndReport() throws IOException, InterruptedException {
     if (!isBackgroundLeader.getAsBoolean()) {
       return RETRY_DELAY;
     }
+    reporting.dueIn(RESTING_REPORT_INTERVAL);
     var current = pairs;
     Optional<ComparisonFormat.Response> site;
     try {
@@ -215,11 +223,17 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
     } catch (IOException away) {
       isAway = true;
       current.forEach(pair -> fail(pair, away));
-      return RETRY_DELAY;
+      return reporting.dueIn(RETRY_DELAY);
     }
     isAway = false;
     doubtIfRestarted(current, site);
     var state = state(current);
+    if (compared.size() < current.size()
+        || !failures.isEmpty()
+        || state.missingCount() > 0
+        || state.equalAt().isEmpty()) {
+      comparing.wake();
+    }
     replication.report(current.getFirst().target(), Optional.of(state));
     return state.equalAt().isPresent() ? REPORT_INTERVAL : RETRY_DELAY;
   }

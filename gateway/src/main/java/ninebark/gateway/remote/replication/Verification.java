@@ -13,7 +13,9 @@ import ninebark.gateway.services.sites.MissingVersion;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.Report;
 import ninebark.metadata.Reports;
+import ninebark.storagenode.background.Activity;
 
 /**
  * The state of the comparisons of a bucket with one target. It is kept in the index, so that a
@@ -34,7 +36,7 @@ public record Verification(
     boolean isDoubted,
     Optional<Run> last,
     Optional<Run> running) {
-  private static final String REPORT = "verification/";
+  private static final String REPORT = Report.VERIFICATION;
 
   /** Comparisons of equal sites take at most one part in so many of the time. */
   private static final int PAUSE_FACTOR = 200;
@@ -149,7 +151,7 @@ public record Verification(
    *
    * @param hasFailed true if versions have the status FAILED
    */
-  boolean isDue(Instant now, boolean hasFailed) {
+  boolean isDue(Instant now, boolean hasFailed, Activity activity) {
     if (running.isPresent() || last.isEmpty() || isDoubted) {
       return true;
     }
@@ -157,7 +159,7 @@ public record Verification(
     var pause =
         hasFailed || !last.get().isEqual()
             ? within(busy.multipliedBy(RETRY_FACTOR), MIN_RETRY)
-            : within(busy.multipliedBy(PAUSE_FACTOR), MIN_PAUSE);
+            : within(busy.multipliedBy(PAUSE_FACTOR), activity.isResting() ? MAX_PAUSE : MIN_PAUSE);
     return Duration.between(last.get().saved, now).abs().compareTo(pause) >= 0;
   }
 

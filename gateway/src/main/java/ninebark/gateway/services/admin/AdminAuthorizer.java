@@ -23,6 +23,7 @@ import ninebark.gateway.s3.RunningAuthorization;
 import ninebark.gateway.s3.condition.ConditionSource;
 import ninebark.gateway.s3.condition.RequestConditionValues;
 import ninebark.metadata.AccountId;
+import ninebark.storagenode.background.Activity;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,6 +73,10 @@ public final class AdminAuthorizer {
   /** Returns the id of this process, with which the ids of commands begin. */
   public String processId() {
     return processId;
+  }
+
+  Activity activity() {
+    return identities.activity();
   }
 
   /**

@@ -2,10 +2,12 @@ package ninebark.gateway.services.admin;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +34,7 @@ import ninebark.gateway.record.audit.AuditEvent;
 import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.record.audit.AuditRules;
 import ninebark.gateway.record.audit.AuditedCall;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,6 +60,9 @@ public final class AdminServer implements HttpService {
   public static final String UNKNOWN_PATH = "not found\n";
 
   private static final int MAX_QUERY_PARAMETERS = 16;
+
+  /** A command that ends a rest waits this long, so that it sees the results of new probes. */
+  private static final Duration WAKING_TIME = Duration.ofSeconds(1);
 
   /** Also for uploads and downloads of the web console. */
   private static final long CLIENT_BYTES = 64 << 20;
@@ -298,9 +304,25 @@ public final class AdminServer implements HttpService {
     }
     var document =
         PercentCoding.utf8(ByteBuffer.wrap(body)).orElseThrow(S3Error.INVALID_REQUEST::exception);
-    return endpoint
-        .handler()
-        .handle(new AdminEndpoint.Request(query, document, accepted.principal().accessKeyId()));
+    var request = new AdminEndpoint.Request(query, document, accepted.principal().accessKeyId());
+    // An open console polls, and must not keep the store awake.
+    return exchange.isReplaced() && !endpoint.isPost()
+        ? endpoint.handler().handle(request)
+        : handleAwake(endpoint, request, authorizer.activity());
+  }
+
+  private static AdminEndpoint.Response handleAwake(
+      AdminEndpoint endpoint, AdminEndpoint.Request request, Activity activity) throws IOException {
+    boolean wasResting = activity.isResting();
+    try (var _ = activity.begin()) {
+      if (wasResting) {
+        Thread.sleep(WAKING_TIME);
+      }
+      return endpoint.handler().handle(request);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while the store woke up");
+    }
   }
 
   private static byte[] body(Exchange exchange) throws IOException {

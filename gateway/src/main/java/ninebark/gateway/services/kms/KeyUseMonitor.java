@@ -53,7 +53,7 @@ public final class KeyUseMonitor implements Worker.Owner, AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(index.activity());
   }
 
   private void refresh() throws IOException {

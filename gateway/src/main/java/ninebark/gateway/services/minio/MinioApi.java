@@ -139,6 +139,14 @@ public final class MinioApi {
     return path.startsWith("/" + Address.RESERVED_BUCKET + "/");
   }
 
+  /** Returns true if a path is one that monitors and other sites call all day. */
+  public static boolean isMonitoring(String path) {
+    return isAddressed(path)
+        && (path.startsWith(HEALTH)
+            || METRICS.matcher(path).matches()
+            || ARRIVAL.startsWith(path + "?"));
+  }
+
   /** Handles a request. */
   public S3Response handle(IamApi.Request request) throws IOException {
     var path = request.target().path();

@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.Report;
 import ninebark.metadata.Reports;
 
 /**
@@ -20,7 +21,7 @@ import ninebark.metadata.Reports;
  */
 public record Arrival(String site, String address, Instant received, State state) {
   /** Beginning of the names of the reports, each of which ends with the id of a site. */
-  private static final String REPORT = "arrival/";
+  private static final String REPORT = Report.ARRIVAL;
 
   /**
    * The state of all buckets that the source replicates to this site.

@@ -45,6 +45,7 @@ import ninebark.metadata.VersionSelector;
 import ninebark.metadata.VersionState;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -292,7 +293,8 @@ class BucketVerifierTest {
   @Test
   void a_slow_repair_of_a_small_bucket_does_not_postpone_the_next_comparison() throws Exception {
     source.put("key");
-    assertThat(verifySlowly().isDue(now.plus(Duration.ofMinutes(5)), false)).isTrue();
+    assertThat(verifySlowly().isDue(now.plus(Duration.ofMinutes(5)), false, Activity.constant()))
+        .isTrue();
   }
 
   @Test
@@ -304,8 +306,8 @@ class BucketVerifierTest {
 
     var state = verifySlowly();
 
-    assertThat(state.isDue(now.plus(Duration.ofMinutes(9)), false)).isFalse();
-    assertThat(state.isDue(now.plus(Duration.ofMinutes(10)), false)).isTrue();
+    assertThat(state.isDue(now.plus(Duration.ofMinutes(9)), false, Activity.constant())).isFalse();
+    assertThat(state.isDue(now.plus(Duration.ofMinutes(10)), false, Activity.constant())).isTrue();
   }
 
   @Test
@@ -477,7 +479,7 @@ class BucketVerifierTest {
     assertThat(source.index.query(new Query.ListChanges(0, source.bucket.id(), 0, 1000)))
         .filteredOn(change -> change.kind() == Change.Kind.FAIL_REPLICATION)
         .hasSize(1);
-    assertThat(state.isDue(now.plusSeconds(15), false)).isTrue();
+    assertThat(state.isDue(now.plusSeconds(15), false, Activity.constant())).isTrue();
 
     isRefused = _ -> false;
     assertThat(verify().equalAt()).contains(now);

@@ -78,6 +78,7 @@ public final class CommandBatcher implements AutoCloseable {
   private long lastSequence;
   private int inFlightCount;
   private boolean closed;
+  private boolean isCheckScheduled;
 
   /** Falls after an entry has ended early, so that the log gets few commands several times. */
   private int maxEntryCommands = IndexLimits.MAX_ENTRY_COMMANDS;
@@ -100,11 +101,16 @@ public final class CommandBatcher implements AutoCloseable {
     this.propose = propose;
     this.metrics = metrics;
     background = new BackgroundShare(config, this::enqueue);
-    long checkInterval =
-        Math.min(config.submitTimeout().dividedBy(4).toMillis(), MAX_CHECK_INTERVAL.toMillis());
-    var _ =
-        sender.scheduleWithFixedDelay(
-            this::failOverdue, checkInterval + 1, checkInterval + 1, TimeUnit.MILLISECONDS);
+  }
+
+  /** Schedules the next check of the deadlines if any call waits. The caller holds the lock. */
+  private void scheduleCheck() {
+    if (!isCheckScheduled && !(queue.isEmpty() && inFlight.isEmpty()) && !sender.isShutdown()) {
+      isCheckScheduled = true;
+      long millis =
+          Math.min(config.submitTimeout().dividedBy(4).toMillis(), MAX_CHECK_INTERVAL.toMillis());
+      var _ = sender.schedule(this::failOverdue, millis + 1, TimeUnit.MILLISECONDS);
+    }
   }
 
   /**
@@ -246,6 +252,7 @@ public final class CommandBatcher implements AutoCloseable {
         queue.add(client, new QueuedCommand(call, at, commands.get(at)));
       }
       queuedBytes += bytes;
+      scheduleCheck();
     } finally {
       lock.unlock();
     }
@@ -281,6 +288,8 @@ public final class CommandBatcher implements AutoCloseable {
           .map(QueuedCommand::call)
           .filter(call -> now - call.deadlineNanos > 0)
           .forEach(overdue::add);
+      isCheckScheduled = false;
+      scheduleCheck();
     } finally {
       lock.unlock();
     }

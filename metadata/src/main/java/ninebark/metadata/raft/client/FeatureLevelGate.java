@@ -71,7 +71,7 @@ public final class FeatureLevelGate implements AutoCloseable {
   }
 
   public void start() {
-    loop.start();
+    loop.start(index.activity());
   }
 
   private Duration run() {

@@ -14,6 +14,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.IndexFullException;
 import ninebark.metadata.Query;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.file.Folders;
@@ -105,8 +106,8 @@ public final class FreeSpaceGuard implements AutoCloseable {
             "free space of the index's replicas", Cost.CONSTANT, MAX_INTERVAL, this::run);
   }
 
-  public void start() {
-    loop.start();
+  public void start(Activity activity) {
+    loop.start(activity);
   }
 
   /**
@@ -185,12 +186,12 @@ public final class FreeSpaceGuard implements AutoCloseable {
               });
       var pause = Duration.ofNanos(System.nanoTime() - start).multipliedBy(PAUSE_FACTOR);
       queryReplicas();
-      return pause.compareTo(MIN_PAUSE) > 0 ? pause : MIN_PAUSE;
+      return loop.dueIn(pause.compareTo(MIN_PAUSE) > 0 ? pause : MIN_PAUSE);
     }
     boolean isCollecting = freeBytes() > 0 && inRocksDb(() -> collector.run(free / 2));
     long least = Math.min(freeBytes(), queryReplicas());
-    if (isCollecting) {
-      return MIN_INTERVAL;
+    if (isCollecting || least <= 0) {
+      return loop.dueIn(MIN_INTERVAL);
     }
     var untilFull = Duration.ofSeconds(Math.max(0, least) / FILL_BYTES_PER_SECOND);
     return untilFull.compareTo(MAX_INTERVAL) > 0

@@ -99,7 +99,7 @@ public final class RemoteIndex implements PartitionClient {
             registry,
             activity);
     index.featureGate.start();
-    index.freeSpace.start();
+    index.freeSpace.start(index.activity());
     return index;
   }
 

@@ -420,7 +420,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     // Otherwise each command would wait for its timeout, and so delay the stop or the new start.
     stateMachine.setOnFailed(() -> batcher.close(Duration.ZERO));
     featureGate.start();
-    freeSpace.start();
+    freeSpace.start(activity());
     divergence.start();
     if (role instanceof RootPartition(var _, var partitions, var _)) {
       try {

@@ -5,6 +5,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import ninebark.metadata.Command;
 import ninebark.metadata.Report;
 import ninebark.metadata.rows.Family;
+import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.metadata.state.Draft;
 import ninebark.storagenode.background.Activity;
 
@@ -33,7 +34,7 @@ public final class ChangeCounter {
     }
     // Deleted parts count as referenced until garbage collection has removed their rows.
     count.addAndGet(added == 0 && changes.isChanged(Family.PARTS) ? 1 : added);
-    if (added > 0) {
+    if (added > 0 && !commands.stream().allMatch(each -> isHousekeeping(each) || isOfCopy(each))) {
       activity.noteDemand();
     } else {
       activity.noteChange();
@@ -55,6 +56,18 @@ public final class ChangeCounter {
     return count.get();
   }
 
+  /**
+   * Returns true for the commands of snapshots and backups, which follow changes and are no new
+   * demand. A client that uses such a key has reported its demand with its request.
+   */
+  private static boolean isOfCopy(Command<?> command) {
+    return (command instanceof Command.PutObject put && SnapshotNames.mayBeOfSnapshot(put.key()))
+        || (command instanceof Command.DeleteObject deletion
+            && SnapshotNames.mayBeOfSnapshot(deletion.key()))
+        || (command instanceof Command.ChangeReports(var _, var changes)
+            && changes.stream().allMatch(Report::isOfArchive));
+  }
+
   private static boolean isHousekeeping(Command<?> command) {
     return command instanceof Command.RaiseGcWatermark
         || command instanceof Command.RedateStripes
@@ -69,6 +82,7 @@ public final class ChangeCounter {
         || (command instanceof Command.ChangeReports(var _, var changes)
             && changes.stream().allMatch(Report::isHousekeeping))
         || command instanceof Command.SaveReencoding
+        || command instanceof Command.WatchChanges
         || command instanceof Command.RemoveQueuedVersions;
   }
 }
