@@ -16,7 +16,9 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.AwaitToRun;
+import org.apache.ratis.util.JvmPauseMonitor;
 
 /**
  * All private members of Ratis that the corrections need. They are resolved when this class is
@@ -31,6 +33,9 @@ public final class RatisInternals {
   private static final Field STATE;
   private static final Field LAZY_LOG;
   private static final Field LOG_STORAGE;
+  private static final Field UPDATER;
+  private static final Field UPDATER_SIGNAL;
+  private static final Field PAUSE_MONITOR;
   private static final Method NOTE_VOTERS;
   private static final Method START;
   private static final Method FOLLOW;
@@ -47,6 +52,13 @@ public final class RatisInternals {
       STATE = replica.getDeclaredField("state");
       LAZY_LOG = STATE.getType().getDeclaredField("log");
       LOG_STORAGE = SegmentedRaftLog.class.getDeclaredField("storage");
+      UPDATER = STATE.getType().getDeclaredField("stateMachineUpdater");
+      UPDATER_SIGNAL =
+          Class.forName(replica.getPackageName() + ".StateMachineUpdater")
+              .getDeclaredField("awaitForSignal");
+      PAUSE_MONITOR =
+          Class.forName(replica.getPackageName() + ".RaftServerProxy")
+              .getDeclaredField("pauseMonitor");
       NOTE_VOTERS = STATE.getType().getDeclaredMethod("updateConfiguration", List.class);
       START = replica.getDeclaredMethod("startAsPeer", RaftPeerRole.class);
       FOLLOW =
@@ -62,6 +74,9 @@ public final class RatisInternals {
               STATE,
               LAZY_LOG,
               LOG_STORAGE,
+              UPDATER,
+              UPDATER_SIGNAL,
+              PAUSE_MONITOR,
               NOTE_VOTERS,
               START,
               FOLLOW,
@@ -89,6 +104,27 @@ public final class RatisInternals {
   static void setLogStorage(RaftServer.Division replica, RaftStorage storage) {
     try {
       LOG_STORAGE.set(((Supplier<?>) LAZY_LOG.get(STATE.get(replica))).get(), storage);
+    } catch (IllegalAccessException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  /** Lets the thread that applies the entries of a running replica wait instead of polling. */
+  public static void keepSignals(RaftServer.Division replica) {
+    try {
+      var updater = ((Supplier<?>) UPDATER.get(STATE.get(replica))).get();
+      var replaced = (AwaitForSignal) UPDATER_SIGNAL.get(updater);
+      UPDATER_SIGNAL.set(updater, new KeptSignal());
+      replaced.signal();
+    } catch (IllegalAccessException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  /** Ends the thread that looks for pauses of the process twice a second. */
+  public static void stopPauseMonitor(RaftServer server) {
+    try {
+      ((JvmPauseMonitor) PAUSE_MONITOR.get(server)).stop();
     } catch (IllegalAccessException impossible) {
       throw new IllegalStateException(impossible);
     }

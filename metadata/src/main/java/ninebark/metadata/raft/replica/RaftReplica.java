@@ -233,6 +233,7 @@ final class RaftReplica implements AutoCloseable {
     this.logPurge = new LogPurge(config, folder, division);
     this.reserve = folder.reserve();
     this.cacheEviction = RatisInternals.cacheEviction(division.getRaftLog());
+    RatisInternals.keepSignals(division);
     // The division accepts requests directly, without a hop through the server's thread pool.
     this.direct = division instanceof RaftClientAsynchronousProtocol takes ? takes : server;
   }
@@ -428,7 +429,8 @@ final class RaftReplica implements AutoCloseable {
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, millis(5));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, millis(10));
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(100));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(200));
+    // A leader looks for its majority at this interval.
+    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, TimeDuration.ONE_MINUTE);
   }
 
   private static void configureNetwork(RaftProperties properties, IndexPeer self) {
@@ -752,6 +754,7 @@ final class RaftReplica implements AutoCloseable {
       serveOthers();
       if (stateMachine.isStandalone()) {
         awaitLeadership();
+        RatisInternals.stopPauseMonitor(server);
       }
       syncNew(folder);
     } catch (IOException | RuntimeException failure) {
