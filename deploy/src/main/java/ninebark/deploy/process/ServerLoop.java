@@ -1,6 +1,8 @@
 package ninebark.deploy.process;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
@@ -10,6 +12,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Shortage;
@@ -77,7 +80,9 @@ public record ServerLoop(
     var hasStarted = new AtomicBoolean();
     var growing = new Store.Growing(joinOptions, () -> restart(hasStarted.get()));
     try (var process =
-        ServerProcess.start(settings, growing, environment, InstantSource.system(), failure)) {
+            ServerProcess.start(settings, growing, environment, InstantSource.system(), failure);
+        var _ =
+            BackgroundLoop.atRest("release of the heap", process.activity(), new HeapRelease())) {
       hasStarted.set(true);
       if (process instanceof Store store) {
         failure.store = Optional.of(store);
@@ -118,6 +123,35 @@ public record ServerLoop(
       signal.fail(
           new IOException(
               "this machine's place in its cluster has changed during its start; start it again"));
+    }
+  }
+
+  /**
+   * The JVM shrinks its heap only in a full collection, for which a resting server gives no cause.
+   */
+  private static final class HeapRelease implements Runnable {
+    private long shrunkBytes;
+
+    @Override
+    public void run() {
+      // A collection stops the process for a moment, so a small gain is not worth one.
+      if (Runtime.getRuntime().totalMemory() > shrunkBytes + shrunkBytes / 4) {
+        // Only this collection leaves little room, because a busy server needs more.
+        var least = replaceOption("MinHeapFreeRatio", "10");
+        var most = replaceOption("MaxHeapFreeRatio", "20");
+        System.gc();
+        replaceOption("MaxHeapFreeRatio", most);
+        replaceOption("MinHeapFreeRatio", least);
+        shrunkBytes = Runtime.getRuntime().totalMemory();
+      }
+    }
+
+    /** Sets an option of the JVM, and returns its previous value. */
+    private static String replaceOption(String name, String value) {
+      var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+      var before = jvm.getVMOption(name).getValue();
+      jvm.setVMOption(name, value);
+      return before;
     }
   }
 
