@@ -16,6 +16,9 @@ public record StripeOwner(
   /** No bucket has this id. */
   private static final long PACK_BUCKET = -1;
 
+  /** The bucket id in the shards of index snapshots, which no bucket has either. */
+  public static final long SNAPSHOT_BUCKET = 0;
+
   /** The content id of a pack that an upload has filled. Other packs have 0. */
   private static final long UPLOADED_PACK = 1;
 
@@ -35,6 +38,10 @@ public record StripeOwner(
   /** Returns the owner of a pack that an upload has filled. */
   public static StripeOwner ofUploadedPack(int tableOffset) {
     return new StripeOwner(PACK_BUCKET, "", UPLOADED_PACK, tableOffset);
+  }
+
+  public boolean isSnapshot() {
+    return bucket == SNAPSHOT_BUCKET;
   }
 
   public boolean isPack() {

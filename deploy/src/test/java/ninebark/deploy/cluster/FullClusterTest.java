@@ -35,9 +35,10 @@ class FullClusterTest {
   /** More than a gateway and the sockets read ahead. */
   private static final int DOWNLOAD_BYTES = 40 << 20;
 
+  /** The large reserve leaves little to fill, but enough headroom for snapshots. */
   private static final String CONFIG =
       """
-      disk: {capacity-bytes: 24 MiB, reserve-bytes: 4 MiB}
+      disk: {capacity-bytes: 128 MiB, reserve-bytes: 104 MiB}
       garbage-collection: {grace: 1 d}
       stripes: {cache: {memory-bytes: 0}}
       """;

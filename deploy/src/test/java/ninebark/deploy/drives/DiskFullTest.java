@@ -24,6 +24,8 @@ class DiskFullTest {
   /** Far less than the 15 minutes for which deleted data stays while there is space. */
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
+  private static final String SNAPSHOTS = "ninebark_index_snapshots_taken_total";
+
   @TempDir Path folder;
 
   @Test
@@ -32,8 +34,10 @@ class DiskFullTest {
     var config =
         """
         disk:
-          capacity-bytes: 16 MiB
-          reserve-bytes: 8 MiB
+          capacity-bytes: 128 MiB
+          reserve-bytes: 116 MiB
+        snapshots:
+          interval: 2 s
         garbage-collection:
           grace: 0 s
         """;
@@ -51,6 +55,10 @@ class DiskFullTest {
       for (int i = 0; i < stored; i++) {
         assertThat(read(s3, i)).describedAs("object " + i).isEqualTo(Bodies.of(i, BYTES));
       }
+      double taken = store.pages().metric(SNAPSHOTS);
+      s3.createBucket(r -> r.bucket("changed"));
+      // Without a new snapshot, early erasure would take data that the newest snapshot references.
+      Await.await(TIMEOUT, () -> store.pages().metric(SNAPSHOTS) >= taken + 2);
       int refused = stored;
       assertThat(s3.listObjectsV2(r -> r.bucket("full")).contents())
           .describedAs("objects, without the refused object " + refused)

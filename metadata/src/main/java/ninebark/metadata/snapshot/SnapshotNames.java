@@ -16,7 +16,7 @@ import ninebark.storagenode.StripeOwner;
  */
 public final class SnapshotNames {
   /** Bucket id in the shards of snapshots; no bucket has this id. */
-  public static final long OWNER_BUCKET = 0;
+  public static final long OWNER_BUCKET = StripeOwner.SNAPSHOT_BUCKET;
 
   public static final BucketName BUCKET = new BucketName("ninebark-index-snapshots");
   static final AccountId ACCOUNT = new AccountId("ninebark");

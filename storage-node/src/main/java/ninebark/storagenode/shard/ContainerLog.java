@@ -474,8 +474,7 @@ final class ContainerLog {
     }
 
     private void addAppend(WriteRequest.Append append) throws IOException {
-      boolean isPack = append.record().label().owner().isPackOfCopies();
-      addShard(append.record(), append.body(), isPack ? Headroom.PACK : Headroom.UPLOAD);
+      addShard(append.record(), append.body(), Headroom.of(append.record().label().owner()));
     }
 
     private void addShard(ContainerRecord.Shard record, MemorySegment body, Headroom headroom)

@@ -1,6 +1,7 @@
 package ninebark.storagenode.shard;
 
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.StripeOwner;
 
 /**
  * The space that a write leaves free beside the disk's reserve. Compaction copies before it frees:
@@ -9,6 +10,9 @@ import ninebark.storagenode.DiskStatus;
  */
 enum Headroom {
   UPLOAD(4),
+
+  /** Deleted data is freed early only after a further snapshot of the index. */
+  SNAPSHOT(3),
   PACK(1),
   NONE(0);
 
@@ -16,6 +20,10 @@ enum Headroom {
 
   Headroom(int containerCount) {
     this.containerCount = containerCount;
+  }
+
+  static Headroom of(StripeOwner owner) {
+    return owner.isPackOfCopies() ? PACK : owner.isSnapshot() ? SNAPSHOT : UPLOAD;
   }
 
   long bytes(ShardStoreConfig config, long capacityBytes) {

@@ -20,6 +20,7 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.UnwritableException;
 import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.trace.StepKind;
@@ -43,6 +44,7 @@ final class StripePlacement {
   private final StripeShape usual;
   private final Optional<Packs.Target> pack;
   private final boolean mayShorten;
+  private final boolean mayUseHeadroom;
 
   /** Disks that did not store a shard of this stripe; further attempts avoid them. */
   final Set<DiskId> failed = new HashSet<>();
@@ -81,6 +83,7 @@ final class StripePlacement {
    */
   StripePlacement(
       StripeStore store,
+      StripeOwner owner,
       StripeKind kind,
       StripeShape usual,
       Optional<Packs.Target> pack,
@@ -90,6 +93,7 @@ final class StripePlacement {
     this.usual = usual;
     this.pack = pack;
     this.mayShorten = mayShorten;
+    mayUseHeadroom = owner.isSnapshot() || pack.filter(Packs.Target::freesSpace).isPresent();
   }
 
   /**
@@ -209,8 +213,7 @@ final class StripePlacement {
   }
 
   private boolean takesWrites(DiskId disk) {
-    return !failed.contains(disk)
-        && store.disks.takesWrites(disk, pack.isPresent() && pack.get().freesSpace());
+    return !failed.contains(disk) && store.disks.takesWrites(disk, mayUseHeadroom);
   }
 
   private IOException refusal() {

@@ -329,7 +329,7 @@ final class StripeWrite {
   private Written writeWhenSpaceIsFree(DataCipher.Checksums checksums)
       throws IOException, InterruptedException {
     var placement =
-        new StripePlacement(store, kind, shape, pack, pack.isEmpty() && uploaded.isEmpty());
+        new StripePlacement(store, owner, kind, shape, pack, pack.isEmpty() && uploaded.isEmpty());
     var deadline = Deadline.after(StripeStore.SPACE_WAIT);
     while (true) {
       try {
