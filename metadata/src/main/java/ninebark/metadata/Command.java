@@ -332,8 +332,8 @@ public sealed interface Command<R extends Reply> {
 
   /**
    * Begins the {@link Ledger} of one partition, and adds the next rows that are older than the
-   * ledger. It has no effect once the ledger is complete. Only the log entries of earlier releases
-   * have this command.
+   * ledger. It has no effect once the ledger is complete. After an upgrade, it counts the {@link
+   * Ledger.Leftovers} in the same way.
    *
    * @param rowCount the number of rows and extents to add
    */

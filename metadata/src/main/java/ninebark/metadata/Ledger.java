@@ -1,7 +1,9 @@
 package ninebark.metadata;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
@@ -17,7 +19,8 @@ import ninebark.storagenode.StripeId;
  *   <li>the referenced {@linkplain Stripe stripes} and packs by placement group, in the order in
  *       which disks list their shards;
  *   <li>the rows that {@linkplain Reference reference} each of them;
- *   <li>running {@linkplain Totals totals} for each placement group and storage class;
+ *   <li>running {@linkplain Totals totals} for each placement group and storage class, and of the
+ *       {@link Leftovers};
  *   <li>a queue of the {@linkplain QueuedVersion versions} that wait for re-encoding, and one of
  *       the {@linkplain QueuedPack packs} that compaction may want to rewrite.
  * </ul>
@@ -144,6 +147,39 @@ public final class Ledger {
    */
   public record ClassTotal(
       String storageClass, AccessTier tier, long versionCount, long bytes, long stripedBytes) {}
+
+  /**
+   * The length of the data that no current object has. Its sums are kept from {@link #LEVEL} on.
+   *
+   * @param noncurrentBytes noncurrent versions whose data is not in the index, by storage class
+   * @param uploadBytes the parts of open multipart uploads
+   * @param unlistedGarbageBytes the part of the garbage queue whose stripes have left the ledger.
+   *     Deleted parts stay in the ledger until they are erased
+   * @param lastDeletionMillis the date of the last row that has entered the garbage queue
+   */
+  public record Leftovers(
+      Map<String, Long> noncurrentBytes,
+      long uploadBytes,
+      long unlistedGarbageBytes,
+      long lastDeletionMillis) {
+    public static final int LEVEL = 4;
+    public static final Leftovers NONE = new Leftovers(Map.of(), 0, 0, 0);
+
+    public Leftovers {
+      noncurrentBytes = Map.copyOf(noncurrentBytes);
+    }
+
+    public Leftovers plus(Leftovers other) {
+      var sums = new HashMap<>(noncurrentBytes);
+      other.noncurrentBytes.forEach((name, bytes) -> sums.merge(name, bytes, Long::sum));
+      sums.values().removeIf(bytes -> bytes == 0);
+      return new Leftovers(
+          sums,
+          uploadBytes + other.uploadBytes,
+          unlistedGarbageBytes + other.unlistedGarbageBytes,
+          Math.max(lastDeletionMillis, other.lastDeletionMillis));
+    }
+  }
 
   /**
    * A version that got new data or another storage class, so that re-encoding must examine it. The

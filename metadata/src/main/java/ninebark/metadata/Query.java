@@ -556,6 +556,12 @@ public sealed interface Query<R> {
 
   record ReadLedgerTotals() implements OfAllPartitions<Ledger.Totals> {}
 
+  /**
+   * The result is empty until {@link Command.BuildLedger} has counted the rows of earlier releases.
+   */
+  @Since(Ledger.Leftovers.LEVEL)
+  record ReadLeftovers() implements OfAllPartitions<Optional<Ledger.Leftovers>> {}
+
   /** Lists the stripes and packs of the {@link Ledger}, by placement group and then by id. */
   record ListStripes(Optional<Ledger.Position> after, int limit)
       implements OfAllPartitions<List<Ledger.Stripe>> {}

@@ -18,9 +18,11 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Garbage;
 import ninebark.metadata.GarbageId;
 import ninebark.metadata.Index;
+import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.Tombstone;
+import ninebark.metadata.rows.WorkBudget;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -66,6 +68,9 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GarbageCollector.class);
 
   private static final int COMPLETED_BATCH = 1_000;
+
+  /** The most commands in one pass that count the leftovers of an upgraded index. */
+  private static final int COUNT_STEPS = 100;
 
   /** Time after which a rename between partitions has certainly lost its gateway. */
   private static final Duration TRANSFER_AGE = Duration.ofMinutes(1);
@@ -145,6 +150,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
           new Pass("garbage collection", this::eraseGarbage),
           new Pass("garbage collection", () -> isIdle() ? 0 : deleteCompletedUploads()),
           new Pass("garbage collection", () -> isIdle() ? 0 : deleteTombstones()),
+          new Pass("garbage collection", this::countLeftovers),
           new Pass("GC watermark", this::raiseGcWatermarkUnlessIdle));
   private final Pass earlyPass = new Pass("garbage collection", this::eraseEarly);
 
@@ -418,6 +424,19 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   /** Finishes what gateways left that ended during a rename between partitions of the index. */
   private long finishTransfers() throws IOException {
     index.finishTransfers(clock.ago(TRANSFER_AGE).toEpochMilli());
+    return 0;
+  }
+
+  /** Lets the ledger count the garbage, uploads and noncurrent versions of an earlier release. */
+  long countLeftovers() throws IOException {
+    int left = COUNT_STEPS;
+    for (var partition : index.partitions()) {
+      while (partition.query(new Query.ReadFeatureLevel()) >= Ledger.Leftovers.LEVEL
+          && partition.query(new Query.ReadLeftovers()).isEmpty()
+          && left-- > 0) {
+        partition.submit(new Command.BuildLedger(WorkBudget.STEP_ROWS));
+      }
+    }
     return 0;
   }
 

@@ -20,6 +20,7 @@ import ninebark.storagenode.StripeId;
  * <pre>
  * family    key                                          value
  * SYSTEM    "ledger"                                     {@link Progress}
+ *           "leftovers"                                  {@link LeftoverCount}
  * COUNTERS  "k" tier 00 class                            versions, bytes, bytes in stripes
  *           "m" position 00 content-number(8)            none: this row references the stripe
  *           "m" position 01 content(8) part-number(4)
@@ -34,6 +35,7 @@ import ninebark.storagenode.StripeId;
  */
 public final class LedgerRows {
   public static final byte[] PROGRESS_KEY = utf8("ledger");
+  public static final byte[] LEFTOVERS_KEY = utf8("leftovers");
   public static final byte[] CLASS_TOTALS = utf8("k");
   public static final byte[] STRIPES = utf8("s");
   public static final byte[] GROUP_TOTALS = utf8("t");
@@ -41,6 +43,8 @@ public final class LedgerRows {
 
   public static final RecordRow<Progress> PROGRESS =
       RecordRow.of("progress of the ledger", 'l', Progress.class);
+  public static final RecordRow<LeftoverCount> LEFTOVERS =
+      RecordRow.of("leftovers", 'o', LeftoverCount.class);
   public static final RecordRow<Ledger.Stripe> STRIPE =
       RecordRow.of("stripe", 's', Ledger.Stripe.class);
   public static final RecordRow<VersionId> QUEUED_VERSION =
@@ -78,6 +82,15 @@ public final class LedgerRows {
       return order < 0 || (order == 0 && Arrays.compareUnsigned(key, next) < 0);
     }
   }
+
+  /**
+   * The leftovers in the rows before a cursor.
+   *
+   * @param doneCount the number of families whose rows are all counted
+   * @param next the first key of the next family that is not counted yet
+   */
+  @SuppressWarnings("ArrayRecordComponent")
+  public record LeftoverCount(Ledger.Leftovers sum, int doneCount, byte[] next) {}
 
   private static byte[] utf8(String text) {
     return text.getBytes(StandardCharsets.UTF_8);

@@ -140,6 +140,7 @@ final class Batch {
     BucketJournal.record(draft, clock());
     state.save(draft);
     counters.forEach((bucket, use) -> use.save(bucket, draft));
+    LeftoverTotals.update(draft, clock(), ledgerStep);
     accounts.forEach(
         (account, stored) -> {
           // One of several partitions only has the changes since it exists.

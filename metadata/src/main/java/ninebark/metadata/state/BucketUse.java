@@ -49,10 +49,11 @@ record BucketUse(long objects, long bytes, long noncurrent, long uploads, long p
   }
 
   private static BucketUse read(Rows rows, byte[] key) {
-    var numbers =
-        rows.get(Family.COUNTERS, key)
-            .map(row -> NumbersRow.decode(key, row, NUMBERS))
-            .orElseGet(() -> new long[NUMBERS]);
+    return rows.get(Family.COUNTERS, key).map(row -> decode(key, row)).orElse(NONE);
+  }
+
+  static BucketUse decode(byte[] key, byte[] value) {
+    var numbers = NumbersRow.decode(key, value, NUMBERS);
     return new BucketUse(numbers[0], numbers[1], numbers[2], numbers[3], numbers[4]);
   }
 

@@ -181,6 +181,7 @@ public record QueryEvaluator(Rows rows) {
       case Query.ListPacks(var after, int limit) -> GarbageQueue.packs(rows, after, limit);
       case Query.FindPacks(var packs) -> GarbageQueue.packs(rows, packs);
       case Query.ReadLedgerStatus _ -> new LedgerQueries(rows).status();
+      case Query.ReadLeftovers _ -> LeftoverTotals.read(rows);
       case Query.ReadLedgerTotals _ -> new LedgerQueries(rows).totals();
       case Query.ListStripes list -> new LedgerQueries(rows).stripes(list);
       case Query.FindReferences find -> new LedgerQueries(rows).references(find);

@@ -62,6 +62,7 @@ import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.rows.EntryFormat.Entry;
 import ninebark.metadata.rows.EntryFormat.Envelope;
 import ninebark.metadata.rows.Family;
+import ninebark.metadata.rows.LedgerRows;
 import ninebark.metadata.rows.Rows;
 import ninebark.metadata.state.IndexModel.ModelBucket;
 import ninebark.metadata.state.IndexModel.Settings;
@@ -761,6 +762,7 @@ class HistoryTest {
           (account, use) ->
               assertThat(query(new Query.MeasureAccount(account))).as(name).isEqualTo(use));
       compareReferences();
+      query(new Query.ReadLeftovers()).ifPresent(this::compareLeftovers);
       if (query(new Query.ReadLedgerStatus()).isComplete()) {
         ExpectedLedger.check(new MemoryIndex(InstantSource.system(), memory));
       }
@@ -769,6 +771,22 @@ class HistoryTest {
           assertThat(StateHash.of(view)).as(name).isEqualTo(StateHash.of(memory));
         }
       }
+    }
+
+    /** The running sums equal a new count, and fit the garbage queue's own counter. */
+    private void compareLeftovers(Ledger.Leftovers sums) {
+
+      var draft = new Draft(memory);
+      draft.delete(Family.SYSTEM, LedgerRows.LEFTOVERS_KEY);
+      LeftoverTotals.update(draft, 0, LedgerUpdate.MAX_STEP);
+      assertThat(sums)
+          .as(name)
+          .usingRecursiveComparison()
+          .ignoringFields("lastDeletionMillis")
+          .isEqualTo(LeftoverTotals.read(draft).orElseThrow());
+      assertThat(sums.unlistedGarbageBytes())
+          .as(name)
+          .isBetween(0L, query(new Query.CountGarbage()).bytes());
     }
 
     private void compareUploads(BucketId id, ModelBucket bucket) {

@@ -1087,6 +1087,10 @@ public final class PartitionedIndex implements Index, AutoCloseable {
           case Query.ListPacks list -> packs(list);
           case Query.ReadLedgerStatus read ->
               askAll(read).stream().reduce(Ledger.Status::plus).orElseThrow();
+          case Query.ReadLeftovers read ->
+              askAll(read).stream()
+                  .reduce((sum, one) -> sum.flatMap(known -> one.map(known::plus)))
+                  .orElseThrow();
           case Query.ReadLedgerTotals read -> totals(askAll(read));
           case Query.ListStripes list -> stripes(list);
           case Query.FindReferences find -> union(askAll(find));
