@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import ninebark.deploy.admin.status.MachineSpace;
+import ninebark.deploy.admin.status.SpaceMeter;
 import ninebark.deploy.membership.Admission;
 import ninebark.deploy.membership.MemberSurvey;
 import ninebark.deploy.membership.VoterUpkeep;
@@ -78,6 +80,10 @@ public final class BackendProcess implements ServerProcess {
     var voter = backend.flatMap(MemberBackend::voter);
     resources.workers().bind(meters);
     var root = place.folder().root();
+    var space =
+        new SpaceMeter(
+            root, disks, () -> config.disk().sleep() && resources.activity().isResting());
+    place.memberServer().answer(MachineSpace.TOPIC, _ -> space.measure());
     var reads = backend.map(present -> new ReadProbe(present.index(), Optional::empty));
     admin =
         AdminServer.start(

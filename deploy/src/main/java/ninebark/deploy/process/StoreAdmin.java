@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -44,9 +45,12 @@ import ninebark.deploy.admin.scrub.ScrubEndpoints;
 import ninebark.deploy.admin.status.ConfiguredClass;
 import ninebark.deploy.admin.status.KeyStatus;
 import ninebark.deploy.admin.status.Links;
+import ninebark.deploy.admin.status.MachineSpace;
 import ninebark.deploy.admin.status.MemberStatus;
 import ninebark.deploy.admin.status.ServerReport;
 import ninebark.deploy.admin.status.SlowParts;
+import ninebark.deploy.admin.status.SpaceCollector;
+import ninebark.deploy.admin.status.SpaceMeter;
 import ninebark.deploy.admin.status.StatusCollector;
 import ninebark.deploy.admin.status.StatusEndpoints;
 import ninebark.deploy.admin.tier.TierEndpoints;
@@ -61,6 +65,7 @@ import ninebark.deploy.membership.Machines;
 import ninebark.deploy.membership.MapChanges;
 import ninebark.deploy.membership.MapUpkeep;
 import ninebark.deploy.membership.Member;
+import ninebark.deploy.membership.MemberSurvey;
 import ninebark.deploy.membership.VoterUpkeep;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.KeyServiceMonitor;
@@ -94,6 +99,8 @@ import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.planner.StorePlanner;
+import ninebark.storagenode.trust.ProcessRole;
+import ninebark.storagenode.wire.StorageNodes;
 
 /**
  * The last part of a {@link Store}: monitors, status, and the admin listener with its endpoints.
@@ -125,6 +132,7 @@ final class StoreAdmin {
   final CodeEndpoints codes;
   final DurabilityMonitor durability;
   final StatusCollector status;
+  private final SpaceCollector space;
   final HttpServer listener;
   final Readiness readiness;
 
@@ -166,6 +174,7 @@ final class StoreAdmin {
                             workers.isBackgroundLeader,
                             meters)));
     status = resources.add(statusCollector());
+    space = spaceCollector();
     var reads = new ReadProbe(data.index, new SelfRequest(s3.localClient())::problem);
     readiness = new Readiness(() -> reasonsNotReady(reads), System::nanoTime);
     resources.workers().bind(meters);
@@ -289,7 +298,7 @@ final class StoreAdmin {
             .endpoints(workers.lifecycle));
     endpoints.putAll(
         StatusEndpoints.of(
-            s3.url(gateway.address()), status, this::links, gateway.recentRequests()));
+            s3.url(gateway.address()), status, space, this::links, gateway.recentRequests()));
     endpoints.putAll(AccessEndpoints.of(gateway.explainer()));
     endpoints.putAll(new DenialEndpoints(data.folder.audit()).endpoints());
     endpoints.putAll(
@@ -443,6 +452,42 @@ final class StoreAdmin {
             resources.workers()),
         clock,
         meters);
+  }
+
+  private SpaceCollector spaceCollector() {
+    var own =
+        new SpaceMeter(
+            data.folder.root(),
+            data.ownDisks(),
+            () -> config.disk().sleep() && resources.activity().isResting());
+    data.memberServer.answer(MachineSpace.TOPIC, _ -> own.measure());
+    return new SpaceCollector(
+        data.index,
+        data.classes,
+        config.garbageCollection().grace(),
+        () ->
+            Stream.concat(
+                    data.member().stream().flatMap(this::spaceOfOthers), Stream.of(own.measure()))
+                .toList());
+  }
+
+  private Stream<MachineSpace> spaceOfOthers(Member member) {
+    var offline =
+        data.nodes().stream()
+            .filter(node -> node.offlineReason().isPresent())
+            .map(StorageNodes.NodeState::node)
+            .toList();
+    var others =
+        machines().members().stream()
+            .filter(
+                one ->
+                    !offline.contains(one.name())
+                        && !one.roles().equals(Set.of(ProcessRole.GATEWAY)))
+            .toList();
+    return new MemberSurvey(member.file())
+            .ask(others, MachineSpace.TOPIC, SpaceCollector.PEER_TIMEOUT, MachineSpace.class)
+            .values()
+            .stream();
   }
 
   private Links links() {

@@ -159,6 +159,10 @@ final class StoreData {
     return cluster().map(cluster -> cluster.member);
   }
 
+  Optional<LocalDisks> ownDisks() {
+    return shards.own();
+  }
+
   Optional<IndexMirrors> mirrors() {
     return server().map(server -> server.mirrors);
   }

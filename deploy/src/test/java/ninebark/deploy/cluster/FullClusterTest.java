@@ -13,9 +13,11 @@ import java.util.stream.IntStream;
 import ninebark.deploy.TopCommands;
 import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.Bodies;
+import ninebark.deploy.fixture.SpaceParts;
 import ninebark.deploy.fixture.StoreProcess;
 import ninebark.deploy.fixture.TestMachines;
 import ninebark.deploy.setup.config.HostPort;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,6 +73,11 @@ class FullClusterTest {
             r -> r.bucket("full").key("sent"), RequestBody.fromBytes(Bodies.of(0, DOWNLOAD_BYTES)));
         int count = fill(writer);
         assertThat(count).as("objects in both partitions").isGreaterThan(4);
+        Waiting.awaitAsserted(
+            TIMEOUT,
+            () ->
+                SpaceParts.of(machines.pages(followers.getFirst()))
+                    .has("objects", (DOWNLOAD_BYTES + count * OBJECT_BYTES) >> 20));
 
         try (var download = reader.getObject(r -> r.bucket("full").key("sent"))) {
           reader.deleteObject(r -> r.bucket("full").key("sent"));

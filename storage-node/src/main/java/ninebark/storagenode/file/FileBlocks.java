@@ -24,6 +24,7 @@ public final class FileBlocks {
   private static final int O_RDWR_CLOEXEC = 0x80002;
   private static final int PUNCH_HOLE_KEEP_SIZE = 3;
   private static final int SEEK_HOLE = 4;
+  private static final int AT_FDCWD = -100;
   private static final int AT_EMPTY_PATH = 0x1000;
   private static final int STATX_SIZE_AND_BLOCKS = 0x600;
 
@@ -85,6 +86,22 @@ public final class FileBlocks {
           path + ": cannot punch a hole: " + NO_SPACE.getOrDefault(error, "errno " + error));
     }
     return error == 0;
+  }
+
+  /**
+   * Returns the bytes that a file occupies, as {@code du} does, or its length if they are unknown.
+   */
+  public static long allocatedBytes(Path path) {
+    try (var arena = Arena.ofConfined()) {
+      var fields = arena.allocate(JAVA_LONG, STATX_LENGTH);
+      var name = arena.allocateFrom(path.toString());
+      return STATX.isPresent()
+              && (int) STATX.get().invoke(AT_FDCWD, name, 0, STATX_SIZE_AND_BLOCKS, fields) == 0
+          ? fields.getAtIndex(JAVA_LONG, SECTOR_COUNT) * DiskFile.SECTOR_BYTES
+          : path.toFile().length();
+    } catch (Throwable bug) {
+      throw new AssertionError("statx: linked with a wrong signature", bug);
+    }
   }
 
   /** Returns the number of the error, or 0. */

@@ -159,7 +159,7 @@ enum FindingText {
       "delete objects or add disks"),
   DISK_ALMOST_FULL(
       Level.WARNING,
-      "disk {/mnt/d1 (/dev/sdb1)} is {90} % full",
+      "disk {/mnt/d1 (/dev/sdb1)} is {93} % full",
       "delete objects or add disks: a full disk takes no writes"),
   DISK_TAKEN_OVER(
       Level.WARNING,

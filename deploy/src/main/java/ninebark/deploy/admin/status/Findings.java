@@ -35,8 +35,11 @@ import ninebark.storagenode.units.Amounts;
 
 /** Derives from a snapshot what an operator should know, and the command that helps. Pure. */
 final class Findings {
-  /** A disk this full is reported before it refuses writes. */
-  private static final int ALMOST_FULL_PERCENT = 85;
+  /**
+   * A disk this full is reported before it refuses writes. A store is planned to be 90 % full, and
+   * ext4 is full at 95 %.
+   */
+  private static final int ALMOST_FULL_PERCENT = 93;
 
   /** A quota that is used more than this is reported before writes are refused. */
   private static final double ALMOST_FULL_QUOTA = 0.9;

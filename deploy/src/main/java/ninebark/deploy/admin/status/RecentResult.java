@@ -60,6 +60,11 @@ public final class RecentResult<T> {
     }
   }
 
+  /** Returns the result like {@link #get}, but nothing instead of a previous result. */
+  public Optional<T> getFresh(Duration timeout) {
+    return get(timeout).filter(_ -> runningTime().compareTo(timeout) < 0);
+  }
+
   /**
    * Returns the newest result like {@link #get}, but waits for the first call however long it
    * takes. A second call beside it could overtake it, and later callers would get the older result.

@@ -21,7 +21,11 @@ public final class StatusEndpoints {
    * @param endpoint the URL for S3 requests to this server
    */
   public static Map<String, AdminEndpoint> of(
-      String endpoint, StatusCollector collector, Supplier<Links> survey, RecentRequests requests) {
+      String endpoint,
+      StatusCollector collector,
+      SpaceCollector space,
+      Supplier<Links> survey,
+      RecentRequests requests) {
     return Map.of(
         STATUS,
         AdminEndpoint.get(
@@ -29,7 +33,9 @@ public final class StatusEndpoints {
             _ -> {
               var links = survey.get();
               var now = collector.evaluate().with(links);
-              return Response.json(StatusView.of(endpoint, now, links, collector.forecast(now)));
+              return Response.json(
+                  StatusView.of(
+                      endpoint, now, links, collector.forecast(now), space.view(now.snapshot())));
             }),
         REQUESTS,
         AdminEndpoint.get(AdminAction.GET_STATUS, _ -> Response.json(requests.periods())));

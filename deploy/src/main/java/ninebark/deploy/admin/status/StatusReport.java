@@ -44,12 +44,19 @@ final class StatusReport {
         .append('\n')
         .append(status.links().isEmpty() ? "" : new Links(status.links()).table() + "\n")
         .append(
+            status.space().map(space -> space.text() + "\n").orElseGet(() -> shardSpace(status)))
+        .append(
             status
                 .durability()
                 .map(figures -> durability(figures, status.hasLocalDisks()))
                 .orElse(""))
         .append(work(status));
     return text.toString();
+  }
+
+  private static String shardSpace(StatusView status) {
+    return "disk space     %s used of %s, parity included\n"
+        .formatted(Amounts.bytes(status.usedBytes()), Amounts.bytes(status.capacityBytes()));
   }
 
   private static String classes(StatusView status) {
@@ -242,11 +249,9 @@ final class StatusReport {
     int repairs = work.repairsByRemainingRedundancy().values().stream().mapToInt(it -> it).sum();
     int urgent = work.repairsByRemainingRedundancy().getOrDefault(0, 0);
     return """
-    disk space     %s used of %s, parity included%s
-    usable space   %s
+    usable space   %s%s
     repair         %s
     rebuild        a failed drive takes about %s to rebuild
-    deleted data   %s; %s being freed on the disks
     lifecycle      %s
     re-encoding    %s
     rebalancing    %s
@@ -254,27 +259,16 @@ final class StatusReport {
     workers        %s
     """
             .formatted(
-                Amounts.bytes(status.usedBytes()),
-                Amounts.bytes(status.capacityBytes()),
+                usableSpace(status),
                 status
                     .forecast()
-                    .map(it -> ", full in " + Amounts.span(status.at(), it.fullAt()))
+                    .map(it -> "; full in " + Amounts.span(status.at(), it.fullAt()))
                     .orElse(""),
-                usableSpace(status),
                 repairs == 0
                     ? "nothing to repair"
                     : Amounts.count(repairs, "stripe waits", "stripes wait")
                         + (urgent == 0 ? "" : ", " + urgent + " of them without redundancy"),
                 Amounts.span(Duration.ofSeconds(status.rebuildSeconds())),
-                work.garbage()
-                    .map(
-                        it ->
-                            Amounts.bytes(it.bytes())
-                                + (work.erasesEarly()
-                                    ? " kept; the oldest is freed early, because disks are nearly full"
-                                    : " kept until the grace period ends"))
-                    .orElse("unknown"),
-                Amounts.bytes(work.reclaimableBytes()),
                 work.lifecycleOverdueSeconds() == 0
                     ? "on time"
                     : "late by " + Amounts.span(Duration.ofSeconds(work.lifecycleOverdueSeconds())),

@@ -29,6 +29,7 @@ import ninebark.storagenode.placement.FaultTolerance;
  * @param durability the nines of the store in its present state
  * @param hasLocalDisks true if all disks are in the server that responds, false if storage nodes
  *     have them
+ * @param space absent if the index does not respond, and before release 0.4.0
  */
 public record StatusView(
     Instant at,
@@ -48,7 +49,8 @@ public record StatusView(
     List<Links.Link> links,
     boolean hasLocalDisks,
     List<Disk> disks,
-    Work work) {
+    Work work,
+    Optional<SpaceView> space) {
 
   /**
    * Storage classes that use the same placement groups, with their tolerance or why they refuse
@@ -176,7 +178,11 @@ public record StatusView(
   record DailyReencoding(boolean running, Instant started, long bytes, long failedVersions) {}
 
   static StatusView of(
-      String endpoint, StatusEvaluation now, Links links, Optional<Growth.Forecast> forecast) {
+      String endpoint,
+      StatusEvaluation now,
+      Links links,
+      Optional<Growth.Forecast> forecast,
+      Optional<SpaceView> space) {
     var snapshot = now.snapshot();
     return new StatusView(
         snapshot.at(),
@@ -196,7 +202,8 @@ public record StatusView(
         links.all(),
         snapshot.hasLocalDisks(),
         snapshot.map().disks().stream().map(place -> disk(place, snapshot)).toList(),
-        work(snapshot));
+        work(snapshot),
+        space);
   }
 
   static long used(StatusSnapshot snapshot) {

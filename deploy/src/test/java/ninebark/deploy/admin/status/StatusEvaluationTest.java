@@ -300,7 +300,9 @@ class StatusEvaluationTest {
                 "disk /mnt/d3 (/dev/sdd1, serial WD-3) is offline: its folder is gone or no longer"
                     + " mounted; 1 more drive may fail without data loss",
                 "mount it again; to replace the drive: 'ninebark disk replace /mnt/d3'"));
-    assertThat(StatusReport.of(StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty())))
+    assertThat(
+            StatusReport.of(
+                StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty(), Optional.empty())))
         .containsPattern("any 2 of 8 +1 +work")
         .contains("7 of 8 disks are online", "S3 requests are answered at " + ENDPOINT + ".")
         .doesNotContainIgnoringCase("node")
@@ -430,7 +432,9 @@ class StatusEvaluationTest {
     IntStream.range(0, 100).forEach(node -> nodesOffline.put("node-" + 3 * node, "refused"));
 
     var now = StatusEvaluation.of(threeAzs(300, 24, 70));
-    var report = StatusReport.of(StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty()));
+    var report =
+        StatusReport.of(
+            StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty(), Optional.empty()));
 
     assertThat(now.findings()).filteredOn(it -> it.what().contains("is offline")).hasSize(1);
     assertThat(report.lines()).hasSizeLessThan(60);
@@ -519,15 +523,24 @@ class StatusEvaluationTest {
   }
 
   @Test
+  void a_server_that_is_as_full_as_planned_is_healthy() {
+    hasLocalDisks = true;
+    for (int disk = 0; disk < places.size(); disk++) {
+      is(disk, DiskState.UP, 91);
+    }
+    assertThat(evaluated().headline()).isEqualTo("OK: everything works");
+  }
+
+  @Test
   void full_suspect_and_almost_full_disks_are_reported() {
     is(0, DiskState.FULL, 99);
     is(1, DiskState.SUSPECT, 10);
-    is(2, DiskState.UP, 90);
+    is(2, DiskState.UP, 93);
     assertThat(evaluated().findings())
         .extracting(Finding::what)
         .anySatisfy(what -> assertThat(what).contains("is full"))
         .anySatisfy(what -> assertThat(what).contains("failed a write"))
-        .anySatisfy(what -> assertThat(what).contains("90 % full"));
+        .anySatisfy(what -> assertThat(what).contains("93 % full"));
   }
 
   @Test
@@ -791,7 +804,9 @@ class StatusEvaluationTest {
                             SplitLimits.DEFAULT)));
     replica("index-1", "az-1", true, Duration.ZERO);
     var now = evaluated();
-    assertThat(StatusReport.of(StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty())))
+    assertThat(
+            StatusReport.of(
+                StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty(), Optional.empty())))
         .containsPattern("2 +9 +9 B +12000/s +index-1");
     assertThat(now.headline())
         .contains("partition 2 of the index has a hot key")
@@ -889,7 +904,7 @@ class StatusEvaluationTest {
         new Replicas.Single(
             new IndexMirrors.State(2 - mirrorCount, true, true, ids.subList(1, 1 + mirrorCount)),
             Optional.empty());
-    var view = StatusView.of("", evaluated(), Links.NONE, Optional.empty());
+    var view = StatusView.of("", evaluated(), Links.NONE, Optional.empty(), Optional.empty());
     assertThat(view.classes().getFirst().tolerance().orElseThrow().remainingRedundancy())
         .isEqualTo(mayFail);
     assertThat(view.health()).isEqualTo(health);
@@ -962,7 +977,9 @@ class StatusEvaluationTest {
     fails(0, DiskState.OFFLINE, DiskFault.MISSING);
     offline(1);
     replica("index-1", "az-1", true, Duration.ZERO);
-    var json = AdminJson.write(StatusView.of(ENDPOINT, evaluated(), Links.NONE, Optional.empty()));
+    var json =
+        AdminJson.write(
+            StatusView.of(ENDPOINT, evaluated(), Links.NONE, Optional.empty(), Optional.empty()));
     assertThat(StatusReport.of(AdminJson.read(json, StatusView.class)))
         .startsWith("CRITICAL: ")
         .contains("-> mount it again; to replace the drive: 'ninebark disk replace 00000000'")
@@ -981,7 +998,8 @@ class StatusEvaluationTest {
             .build()
             .readTree(
                 AdminJson.write(
-                    StatusView.of(ENDPOINT, evaluated(), Links.NONE, Optional.empty())));
+                    StatusView.of(
+                        ENDPOINT, evaluated(), Links.NONE, Optional.empty(), Optional.empty())));
     assertThat(status.get("health").asString()).isEqualTo("warning");
     assertThat(status.get("headline").asString()).contains("is offline");
     assertThat(status.get("findings").get(0).get("level").asString()).isEqualTo("warning");
@@ -1005,7 +1023,9 @@ class StatusEvaluationTest {
                                 13.29, 8.47, Optional.of("only a second site"), Optional.empty())),
                         Set.of(),
                         Optional.empty()));
-    assertThat(StatusReport.of(StatusView.of("", evaluated(), Links.NONE, Optional.empty())))
+    assertThat(
+            StatusReport.of(
+                StatusView.of("", evaluated(), Links.NONE, Optional.empty(), Optional.empty())))
         .startsWith("OK")
         .contains(
             "a failed drive takes about 26 h to rebuild",

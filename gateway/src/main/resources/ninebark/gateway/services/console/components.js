@@ -219,7 +219,7 @@ export function State({level, children}) {
 /** A bar that shows a part of a whole. It warns when nothing is left, unless it is plain. */
 export function Meter({part, whole, label, plain}) {
   const percent = whole ? Math.min(100, (100 * part) / whole) : 0;
-  const level = plain ? 'ok' : percent >= 95 ? 'critical' : percent >= 85 ? 'warning' : 'ok';
+  const level = plain ? 'ok' : percent >= 98 ? 'critical' : percent >= 93 ? 'warning' : 'ok';
   return html`<div class=${`meter ${level}`} role="meter" aria-label=${label} aria-valuemin="0" aria-valuemax="100"
     aria-valuenow=${Math.round(percent)}><div style=${{width: `${percent}%`}}></div></div>`;
 }

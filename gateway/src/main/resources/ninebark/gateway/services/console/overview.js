@@ -17,9 +17,12 @@ function Now() {
     <${Headline} status=${now} />
     <${Requests} periods=${requests.data ?? []} />
     <div class="grid">
-      <${Durability} status=${now} live=${durability} />
-      ${!now.hasLocalDisks && html`<${Azs} status=${now} />`}
-      <div class="column"><${Capacity} status=${now} /><${Work} status=${now} /></div>
+      <div class="column">
+        <${Durability} status=${now} live=${durability} />
+        ${!now.hasLocalDisks && html`<${Azs} status=${now} />`}
+        <${Work} status=${now} />
+      </div>
+      <${Capacity} status=${now} />
     </div>`}<//>`;
 }
 
@@ -84,16 +87,26 @@ function Requests({periods}) {
 const rate = value => (value >= 10 ? number(Math.round(value)) : value.toFixed(1));
 
 function Capacity({status}) {
-  const {usedBytes, capacityBytes, work, forecast} = status;
-  const reclaimable = (work.garbage?.bytes ?? 0) + work.reclaimableBytes;
+  const {space, forecast} = status;
+  const [used, size] = space ? [space.usedBytes, space.sizeBytes] : [status.usedBytes, status.capacityBytes];
   return html`<section class="panel"><h2>Disk space</h2>
-    <p class="figure"><${To} page="cluster">${bytes(usedBytes)}<//> <small>of ${bytes(capacityBytes)} used, parity included</small></p>
-    <${Meter} label="Used disk space" part=${usedBytes} whole=${capacityBytes} />
-    <p class="quiet">${percent(usedBytes, capacityBytes).toFixed(1)} %${reclaimable > 0 && `. ${bytes(reclaimable)} of it are deleted data, whose space will be freed.`}</p>
+    <p class="figure"><${To} page="cluster">${bytes(used)}<//> <small>of ${bytes(size)} used (${percent(used, size).toFixed(1)} %)</small></p>
+    <${Meter} label="Used disk space" part=${used} whole=${size} />
+    ${space && html`<${SpaceParts} space=${space} />`}
     <p class="quiet">About ${bytes(status.classes.find(one => one.names.includes('STANDARD')).usableBytes)} are usable for more objects.</p>
     ${forecast && html`<p><${State} level="warning">Full in ${span((new Date(forecast.fullAt) - Date.now()) / 1000)}, if usage keeps growing at the rate measured since ${time(forecast.since)}.<//></p>`}
-    <${Source} command="disk list" metrics=${['disk_used_bytes', 'disk_garbage_bytes']} />
+    <${Source} command="status" metrics=${['disk_used_bytes', 'disk_garbage_bytes']} />
   </section>`;
+}
+
+/** What takes the space that 'df' shows as used. */
+function SpaceParts({space}) {
+  const withheld = space.sizeBytes - space.usedBytes - space.availableBytes;
+  return html`<${Table} caption="Parts of the used space" rows=${space.parts.filter((part, index) => part.bytes !== 0 || index === 0)} columns=${[
+      {name: 'used by', of: part => html`${part.name} <small class="quiet">${part.note}</small>`},
+      {name: 'size', number: true, of: part => (part.bytes < 0 ? '-' : '') + bytes(Math.abs(part.bytes))},
+    ]} />
+    <p class="quiet">${bytes(space.availableBytes)} are available, of which uploads leave ${bytes(space.keptFreeBytes)} free.${withheld > 0 && ` The file systems withhold ${bytes(withheld)}.`} ${space.notes.join(' ')}</p>`;
 }
 
 /** Returns the names of storage classes that are stored alike. */
