@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -73,7 +74,7 @@ static int is_hit(struct watch *watch, const char *operation, const char *path) 
     strcpy(watch->drive, drive);
     return !strcmp(kind, watch->kind);
   }
-  sprintf(text, " %s ", operation);
+  sprintf(text, " %.*s ", (int)strcspn(operation, "-"), operation);
   return strstr(watch->operations, text) && (watch->extent == ALL || (watch->extent == DRIVE && !strcmp(drive, watch->drive)));
 }
 
@@ -99,6 +100,24 @@ static const char *path_of(int file, char *path) {
   ssize_t length = readlink(link, path, NAME - 1);
   path[length < 0 ? 0 : length] = 0;
   return path;
+}
+
+// The write of a filler, its sync, and the sync of a container without any write are the steps of punching a hole.
+// These get kinds of their own, because the first write and sync of a deletion are always those of its tombstone.
+static __thread const char *next_sync;
+
+static const char *writing(const struct iovec *buffers, int count) {
+  const struct iovec *last = buffers + count - 1;
+  int is_filler = count > 0 && last->iov_len == 64 && !memcmp(last->iov_base, "NBsh\1\3", 6);
+  next_sync = is_filler ? "sync-filler" : "sync";
+  return is_filler ? "write-filler" : "write";
+}
+
+static const char *syncing(int file) {
+  char path[NAME];
+  const char *operation = next_sync && strstr(path_of(file, path), ".nbc") ? next_sync : "sync";
+  if (next_sync) next_sync = "sync-hole";
+  return operation;
 }
 
 static int file_fails(const char *operation, int file) {
@@ -156,7 +175,7 @@ WRAP(ssize_t, read, (int f, void *b, size_t n), (f, b, n), file_fails("read", f)
 WRAP(ssize_t, pread, (int f, void *b, size_t n, off_t at), (f, b, n, at), file_fails("read", f), -1)
 WRAP(ssize_t, pread64, (int f, void *b, size_t n, off64_t at), (f, b, n, at), file_fails("read", f), -1)
 WRAP(ssize_t, write, (int f, const void *b, size_t n), (f, b, n), file_fails("write", f), -1)
-WRAP(ssize_t, writev, (int f, const struct iovec *b, int n), (f, b, n), file_fails("write", f), -1)
+WRAP(ssize_t, writev, (int f, const struct iovec *b, int n), (f, b, n), file_fails(writing(b, n), f), -1)
 WRAP(ssize_t, pwrite, (int f, const void *b, size_t n, off_t at), (f, b, n, at), file_fails("write", f), -1)
 WRAP(ssize_t, pwrite64, (int f, const void *b, size_t n, off64_t at), (f, b, n, at), file_fails("write", f), -1)
 WRAP(ssize_t, sendfile, (int f, int from, off_t *at, size_t n), (f, from, at, n), file_fails("write", f), -1)
@@ -166,4 +185,15 @@ WRAP(int, fallocate, (int f, int m, off_t at, off_t n), (f, m, at, n), file_fail
 WRAP(int, ftruncate, (int f, off_t n), (f, n), file_fails("truncate", f), -1)
 WRAP(int, ftruncate64, (int f, off64_t n), (f, n), file_fails("truncate", f), -1)
 WRAP(int, fsync, (int f), (f), file_fails("sync", f), -1)
-WRAP(int, fdatasync, (int f), (f), file_fails("sync", f), -1)
+WRAP(int, fdatasync, (int f), (f), file_fails(syncing(f), f), -1)
+
+static int punch(int file, int mode, off_t at, off_t length) {
+  return mode & FALLOC_FL_PUNCH_HOLE && file_fails("write-hole", file) ? -1 : syscall(SYS_fallocate, file, mode, at, length);
+}
+
+// Java's foreign functions are looked up in the C library itself, which would bypass this library.
+void *dlsym(void *library, const char *name) {
+  static void *(*real)(void *, const char *);
+  if (!real) real = dlvsym(RTLD_NEXT, "dlsym", "GLIBC_2.34");
+  return library != RTLD_NEXT && !strcmp(name, "fallocate") ? punch : real(library, name);
+}

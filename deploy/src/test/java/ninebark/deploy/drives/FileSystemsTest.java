@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.core.sync.RequestBody;
 
 /**
- * File systems that lack a feature: mergerfs refuses direct writes, and exFAT also has no links.
+ * File systems that lack a feature: mergerfs refuses direct writes, and exFAT also has no links and
+ * no holes.
  */
 @Tag("gate")
 class FileSystemsTest {
@@ -70,13 +71,14 @@ class FileSystemsTest {
       delimiter = '|',
       value = {MERGERFS + "| 0", EXFAT + "| 2"})
   void each_start_names_the_missing_features_and_uploads_and_snapshots_work(
-      String command, int linkWarnings) throws Exception {
+      String command, int exfatWarnings) throws Exception {
     var mounted = mount(command);
     takeSnapshot(mounted);
     upload(mounted);
     TestStore.start(mounted.resolve("data"), TestStore.FEW_DISKS).close();
     assertThat(foldersWith("refuses direct writes")).hasSize(2);
-    assertThat(foldersWith("has no hard links")).hasSize(linkWarnings);
+    assertThat(foldersWith("has no hard links")).hasSize(exfatWarnings);
+    assertThat(foldersWith("cannot punch holes")).hasSize(exfatWarnings);
   }
 
   @Test

@@ -33,6 +33,7 @@ class FailingFilesTest {
           "ONE_DRIVE,STOP,ENOSPC,ALL,write:system/data/index/rows/#.sst",
           "ONE_DRIVE,START,EMFILE,ALL,open:system/data/index/mirrors",
           "ONE_DRIVE,NEW_KEY,EIO,ONCE,sync:system/data/root.key.new",
+          "ONE_DRIVE,DELETIONS,ENOSPC,ONCE,write-hole:system/data/disks/az-#/disk-#/containers/#.nbc",
           "DRIVES,START,ENOSPC,DRIVE,create:d#/index/MANIFEST-#",
           "DRIVES,UPLOADS,EROFS,ONCE,write:d#/index-mirror/log-#",
           "ONE_DRIVE,START,ENOSPC,ONCE,sync:system/data/index/log/#/current/raft-meta.tmp",

@@ -8,7 +8,8 @@ import java.util.Set;
  *
  * @param kind an operation and a path with {@code #} for its numbers. The first call of this kind
  *     in the phase begins the fault. Calls of one kind come from the same code, so trying each call
- *     would mostly repeat cases
+ *     would mostly repeat cases. The steps of punching a hole are told apart by a suffix, as in
+ *     {@code sync-filler}
  */
 record Fault(Layout layout, Phase phase, Errno errno, Extent extent, String kind) {
   enum Layout {
@@ -40,7 +41,7 @@ record Fault(Layout layout, Phase phase, Errno errno, Extent extent, String kind
     LONG_LOG,
     /** The member wins one election and votes in another, in either order. */
     ELECTION,
-    /** Deletions, until a container is compacted. */
+    /** Deletions, until their space has returned. */
     DELETIONS,
     NEW_KEY,
     REPLACEMENT,
@@ -68,7 +69,7 @@ record Fault(Layout layout, Phase phase, Errno errno, Extent extent, String kind
     }
 
     boolean hits(String kind) {
-      return operations.contains(" " + kind.substring(0, kind.indexOf(':')) + " ");
+      return operations.contains(" " + kind.split("[-:]", 2)[0] + " ");
     }
 
     boolean isShortage() {

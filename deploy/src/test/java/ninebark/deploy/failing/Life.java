@@ -28,6 +28,8 @@ final class Life {
   /** The time in which the workers that poll each second meet a lasting fault. */
   private static final Duration FAULT_TIME = Duration.ofMillis(2500);
 
+  private static final String RECLAIMED = "ninebark_disk_reclaimed_bytes_total";
+
   static final String SNAPSHOTS = "ninebark_index_snapshots_taken_total";
 
   private final Fault fault;
@@ -102,6 +104,9 @@ final class Life {
       site.checkObjects();
     }
     if (fault.phase() == Phase.DELETIONS) {
+      // The object in the middle stays, so its containers get holes instead of being deleted.
+      List.of(Site.MEDIUM, Site.MEDIUM + 1, Site.MEDIUM)
+          .forEach(size -> assertThat(site.put(size)).isEqualTo(200));
       assertThat(site.put(Site.LARGE)).isEqualTo(200);
     }
     if (fault.phase() == Phase.START) {
@@ -141,8 +146,11 @@ final class Life {
         }
       }
       case DELETIONS -> {
+        double before = site.server().metric(RECLAIMED);
         List.of(Site.LARGE, Site.MEDIUM).forEach(site::delete);
-        awaitUnlessFailed(() -> site.server().metric("ninebark_disk_reclaimed_bytes_total") > 0);
+        awaitUnlessFailed(() -> site.server().metric(RECLAIMED) > before + Site.LARGE);
+        awaitUnlessFailed(
+            () -> files.kinds().stream().anyMatch(kind -> kind.startsWith("sync-hole")));
       }
       case SNAPSHOT -> {
         double before = site.server().metric(SNAPSHOTS);
