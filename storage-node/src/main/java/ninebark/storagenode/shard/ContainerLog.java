@@ -641,6 +641,7 @@ final class ContainerLog {
     if (open.isPresent()
         && open.get().unusedBytes() > growthStep(containers.totals().liveBytes())) {
       open.get().trim();
+      checkSpace();
     }
   }
 

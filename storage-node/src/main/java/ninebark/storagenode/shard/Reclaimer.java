@@ -110,7 +110,6 @@ final class Reclaimer {
         attempt(step.getKey(), () -> writer.run(step.getValue()));
       }
       writer.run(log::trimPreallocation);
-      writer.run(log::checkSpace);
     } finally {
       lastSteps.clear();
       lock.unlock();
@@ -276,6 +275,7 @@ final class Reclaimer {
           boolean isUnchanged = containers.endOffset(number) == row.endOffset();
           // A start reads all rows, so those of old containers must not keep their tombstones.
           containers.record(number, holes, isUnchanged && !keepsTombstones);
+          log.checkSpace();
           metrics.reclaimedBytes.increment(
               (double) Math.max(0, holes.punchedBytes() - row.holes().punchedBytes()));
         });
