@@ -147,6 +147,16 @@ final class ReplicaSnapshots {
     }
 
     @Override
+    public Optional<Long> changeCount() throws IOException {
+      return source.changeCount();
+    }
+
+    @Override
+    public boolean hasShrunkFrom(long tableBytes) throws IOException {
+      return source.hasShrunkFrom(tableBytes);
+    }
+
+    @Override
     public PartitionBounds bounds() {
       return source.bounds();
     }

@@ -51,8 +51,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores snapshots of the index on the disks at intervals. RocksDB's tables are immutable, so a
- * snapshot reads and stores only the tables that the previous one lacks. If the index of a single
- * server has not changed, its newest snapshot is still current, and nothing is read or stored.
+ * snapshot reads and stores only the tables that the previous one lacks. If an index that is not
+ * split has not changed, its newest snapshot is still current, and nothing is read or stored.
  *
  * <p>Each replica has tables of its own, so a new leader stores all of them. It skips those that an
  * older snapshot still has from its last time as leader, and those of an attempt that has failed.
@@ -95,7 +95,8 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
 
     /**
      * Returns a number that rises by one with each applied command that a recovery would miss. It
-     * is empty if the rows can change in other ways too, as those of a voter of a group can.
+     * is empty in a split index, whose recovery needs snapshots of about the same age from all
+     * partitions.
      */
     default Optional<Long> changeCount() throws IOException {
       return Optional.empty();
@@ -139,7 +140,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   /** The {@link Source#changeCount} at which the newest snapshot lacks only its own files. */
   private Optional<Long> unchangedCount = Optional.empty();
 
-  /** The length of the tables in the largest kept snapshot of a single server. */
+  /** The length of the tables in the largest kept snapshot of the root partition. */
   private long largestBytes;
 
   /** The time at which the next snapshot of the root partition is due, while this replica leads. */

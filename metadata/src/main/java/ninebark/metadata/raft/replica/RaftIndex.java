@@ -957,7 +957,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   @Override
   public Optional<Long> changeCount() {
-    return role instanceof Standalone ? Optional.of(rows.changeCounter().get()) : Optional.empty();
+    return bounds().equals(PartitionBounds.ALL)
+        ? Optional.of(rows.changeCounter().get())
+        : Optional.empty();
   }
 
   @Override
