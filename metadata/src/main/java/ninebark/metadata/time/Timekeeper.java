@@ -16,7 +16,6 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.StoreTime;
 import ninebark.storagenode.Deadline;
-import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -38,6 +37,12 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(2);
 
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
+
+  /**
+   * A member's {@link ProcessClock} needs a round each minute, and a round may wait for half of
+   * that.
+   */
+  private static final Duration RESTING_INTERVAL = Duration.ofSeconds(20);
 
   /** After a crash, the time since the last log entry counts as downtime. */
   private static final Duration RECORD_INTERVAL = Duration.ofMinutes(10);
@@ -97,8 +102,8 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
 
   Duration runOnce() {
     if (peers.isPresent()) {
-      // A member counts only the time that lies between two close rounds; see ProcessClock.
-      loop.dueIn(Activity.PEER_INTERVAL);
+
+      loop.dueIn(RESTING_INTERVAL);
     }
     try {
       synchronize();

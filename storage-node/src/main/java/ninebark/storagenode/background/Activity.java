@@ -31,7 +31,7 @@ public final class Activity {
   public static final Duration CHECK_INTERVAL = Duration.ofHours(1);
 
   /** The time between two questions to a peer at rest. Such questions touch no drive. */
-  public static final Duration PEER_INTERVAL = Duration.ofSeconds(15);
+  public static final Duration PEER_INTERVAL = Duration.ofSeconds(30);
 
   private final long startNanos = System.nanoTime();
   private final AtomicInteger demandCount = new AtomicInteger();

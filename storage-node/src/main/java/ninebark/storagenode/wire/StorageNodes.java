@@ -42,6 +42,8 @@ public final class StorageNodes implements AutoCloseable {
   /** See {@link #idleInterval}. */
   private static final Duration IDLE_INTERVAL_PER_NODE = Duration.ofMillis(50);
 
+  private static final Duration MAX_IDLE_INTERVAL = Duration.ofSeconds(15);
+
   private final UUID cluster;
   private final Function<Address, NodeClient> newClient;
 
@@ -117,7 +119,7 @@ public final class StorageNodes implements AutoCloseable {
    */
   static Duration idleInterval(int nodeCount) {
     var interval = IDLE_INTERVAL_PER_NODE.multipliedBy(nodeCount);
-    return interval.compareTo(Activity.PEER_INTERVAL) < 0 ? interval : Activity.PEER_INTERVAL;
+    return interval.compareTo(MAX_IDLE_INTERVAL) < 0 ? interval : MAX_IDLE_INTERVAL;
   }
 
   /** Starts connecting to the nodes; returns at once. Their logs name the caller. */
