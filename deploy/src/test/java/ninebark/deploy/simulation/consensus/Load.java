@@ -1,6 +1,7 @@
 package ninebark.deploy.simulation.consensus;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
@@ -25,6 +27,8 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.KeyHistory;
+import ninebark.metadata.raft.client.DemandExchange;
+import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.routing.PartitionedIndex;
 import ninebark.storagenode.failure.Failures;
@@ -52,8 +56,14 @@ final class Load {
   long gatewayWrittenAt;
 
   private long valueCount;
-  private long eventCount;
+  long eventCount;
   Optional<BucketId> bucket = Optional.empty();
+
+  /** Selects the machines whose clients send requests. */
+  Predicate<Machine> hasClients = _ -> true;
+
+  /** The machines that rested when their clients last looked. */
+  final Set<String> resting = new HashSet<>();
 
   Load(Schedule schedule) {
     this.schedule = schedule;
@@ -92,14 +102,31 @@ final class Load {
     }
   }
 
+  private void exchangeDemand(Machine machine, Index index) {
+    try {
+      var voters = IndexVoters.connect(schedule.everyServer, Schedule.TRANSPORT);
+      new DemandExchange(index, voters.client(), schedule.founders::peers, machine.id).start();
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
   void run(Machine machine, Index index) {
+    if (schedule.rests()) {
+      exchangeDemand(machine, index);
+    }
     for (boolean writes : List.of(true, false)) {
       machine.process.start(
           "client",
           () -> {
             while (true) {
               schedule.sleep(Duration.ofMillis(schedule.random.nextInt(pauseMillis)));
-              if (bucket.isPresent()) {
+              var _ =
+                  index.activity().isResting()
+                      ? resting.add(machine.id)
+                      : resting.remove(machine.id);
+              if (bucket.isPresent() && hasClients.test(machine)) {
+                index.activity().noteDemand();
                 var request = new Request(machine, writes, schedule.scheduler.elapsed());
                 unserved.add(request);
                 if (request(index, schedule.random.nextInt(KEYS.size()), writes)) {

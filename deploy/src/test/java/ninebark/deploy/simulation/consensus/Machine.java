@@ -21,6 +21,7 @@ import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.raft.revert.DrivePositions;
 import ninebark.metadata.ratis.HostedGroups;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.ClientId;
@@ -79,6 +80,11 @@ final class Machine {
     process = new SimulatedProcess(schedule.scheduler, id);
   }
 
+  /** Creates the activity of the running process, whose simulated time it reads. */
+  Activity newActivity() {
+    return schedule.rests() ? new Activity(Schedule.SETTLING_TIME) : Activity.constant();
+  }
+
   void start() {
     if (isWanted && !process.isAlive()) {
       schedule.log("{} starts", id);
@@ -103,7 +109,9 @@ final class Machine {
               InstantSource.system(),
               new CompositeMeterRegistry(),
               this::panic,
-              positions());
+              positions(),
+              Optional.empty(),
+              newActivity());
       index = Optional.of(opened);
       schedule.load.runAt(this, opened);
     } catch (IOException refused) {

@@ -59,9 +59,11 @@ final class Operator {
                     Schedule.TRANSPORT,
                     schedule.limits,
                     InstantSource.system(),
-                    new CompositeMeterRegistry()));
+                    new CompositeMeterRegistry(),
+                    schedule.gateway.newActivity()));
     schedule.load.run(schedule.gateway, index);
-    insist(() -> index.submit(new Command.RaiseFeatureLevel(Upgrade.OLDEST_LEVEL)));
+    long level = schedule.rests() ? Query.ShareDemand.LEVEL : Upgrade.OLDEST_LEVEL;
+    insist(() -> index.submit(new Command.RaiseFeatureLevel(level)));
     insist(() -> schedule.load.createBucket(index));
     if (schedule.isSplit) {
       var from = new KeyPosition(schedule.load.bucket.orElseThrow(), Load.KEYS.getLast());

@@ -42,10 +42,12 @@ final class Schedule {
   static final IndexTransport TRANSPORT = new IndexTransport.PlaintextOnLoopback();
   static final UUID ROOT = new UUID(1, 1);
   static final UUID PARTITION = new UUID(1, 2);
+  static final Duration SETTLING_TIME = Duration.ofSeconds(8);
 
   private static final Logger LOG = LoggerFactory.getLogger(Schedule.class);
   private static final int MAX_SERVERS = 7;
   private static final int OPENING_PERIOD = 100;
+  private static final int FIRST_RESTING_OPENING = 20;
   private static final Duration MAX_WAIT = Duration.ofMinutes(2);
   private static final Duration TICK = Duration.ofMillis(250);
 
@@ -153,6 +155,10 @@ final class Schedule {
       gateway.boot();
       gateway.process.start("operator", operator::run);
       open();
+      if (rests()) {
+        load.requireLinearizable();
+        return scheduler.failure();
+      }
       operator.beginChanges();
       if (isSplit && operator.changesVoters && random.nextBoolean()) {
         // The partition moves meanwhile, so that former voters return amid the faults.
@@ -194,7 +200,13 @@ final class Schedule {
   }
 
   boolean hasOpening() {
-    return opening() <= LASTING_FAULTS.size() + 1;
+    return opening() <= LASTING_FAULTS.size() + 1 || rests();
+  }
+
+  /** Returns true if the schedule consists of a rest, and of a single fault that begins in it. */
+  boolean rests() {
+    return opening() >= FIRST_RESTING_OPENING
+        && opening() < FIRST_RESTING_OPENING + LASTING_FAULTS.size();
   }
 
   private void open() {
@@ -210,9 +222,10 @@ final class Schedule {
     long begun = load.now();
     await("no progress without faults", () -> load.hasProgressedSince(begun));
     var leader = leader().orElseThrow(() -> fail("no leader without faults"));
-    if (opening < faultCount) {
+    if (opening < faultCount || rests()) {
       serveDespite(
-          LASTING_FAULTS.get(opening), seed / OPENING_PERIOD % 2 == 0 ? leader : any(wanted()));
+          LASTING_FAULTS.get(opening % FIRST_RESTING_OPENING),
+          seed / OPENING_PERIOD % 2 == 0 ? leader : any(wanted()));
     } else if (opening == faultCount) {
       serveWithSlowDrives();
     } else {
@@ -239,7 +252,11 @@ final class Schedule {
   }
 
   private void serveDespite(Fault fault, Machine victim) {
-    var _ = faults.cause(fault, victim);
+    if (rests()) {
+      causeAtRest(fault, victim);
+    } else {
+      var _ = faults.cause(fault, victim);
+    }
     count("single faults");
     scheduler.run(RECOVERY_TIME);
     for (long tick = 0; tick < RECOVERY_TIME.dividedBy(TICK); tick++) {
@@ -254,6 +271,23 @@ final class Schedule {
       scheduler.run(TICK);
     }
     faults.repairAll();
+  }
+
+  /**
+   * Returns when the first request is sent. Only the gateway has clients, so it must wake the
+   * servers.
+   */
+  private void causeAtRest(Fault fault, Machine victim) {
+    load.hasClients = _ -> false;
+    await("no rest without clients", () -> load.resting.size() > wanted().size());
+    // The last measurements become outdated.
+    scheduler.run(RECOVERY_TIME);
+    var _ = faults.cause(fault, victim);
+    count("faults at rest");
+    scheduler.run(upTo(Duration.ofSeconds(15)));
+    long quiet = load.eventCount;
+    load.hasClients = gateway::equals;
+    await("no request after the rest", () -> load.eventCount > quiet);
   }
 
   private void serveWithMajority() {
