@@ -38,6 +38,7 @@ import ninebark.metadata.time.Timekeeper;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.shard.LocalDisks;
@@ -96,8 +97,10 @@ final class MemberBackend implements StoreBackend {
     var resources = inputs.resources();
     var folder = place.folder();
     ownDisks = serveDisks(inputs, member, memory);
-    nodes =
-        resources.add(member.identity().connect(Set.of(), resources.activity(), inputs.meters()));
+    // Only gateways follow the cluster map, so others may call a removed node for ever. That must
+    // not keep the cluster awake.
+    var ofNodes = member.self().has(ProcessRole.GATEWAY) ? resources.activity() : new Activity();
+    nodes = resources.add(member.identity().connect(Set.of(), ofNodes, inputs.meters()));
     links = new LinkSurvey(member.file(), nodes);
     place.memberServer().answer(LinkSurvey.REQUEST, _ -> links.own());
     member.file().onList(_ -> Thread.startVirtualThread(this::connectNodes));
