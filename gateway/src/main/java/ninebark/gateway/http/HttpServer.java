@@ -140,13 +140,7 @@ public final class HttpServer {
                 new ChannelInitializer<Channel>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    lengthenSleep(channel.eventLoop());
-                    if (proxies.contains(channel.remoteAddress())) {
-                      channel.pipeline().addLast(new ProxyProtocolDecoder());
-                    }
-                    certificates.ifPresent(
-                        each -> channel.pipeline().addLast(new TlsDetector(each)));
-                    channel.pipeline().addLast(new Connection(HttpServer.this));
+                    prepare(channel);
                   }
                 });
     var bound = bootstrap.bind(listen.getHostString(), listen.getPort()).awaitUninterruptibly();
@@ -230,6 +224,15 @@ public final class HttpServer {
     var looping = loops.shutdownGracefully(50, 2000, TimeUnit.MILLISECONDS);
     accepting.awaitUninterruptibly();
     looping.awaitUninterruptibly();
+  }
+
+  private void prepare(Channel channel) {
+    lengthenSleep(channel.eventLoop());
+    if (proxies.contains(channel.remoteAddress())) {
+      channel.pipeline().addLast(new ProxyProtocolDecoder());
+    }
+    certificates.ifPresent(each -> channel.pipeline().addLast(new TlsDetector(each)));
+    channel.pipeline().addLast(new Connection(this));
   }
 
   /** An event loop sleeps until its next scheduled task, but only for a second if it has none. */
