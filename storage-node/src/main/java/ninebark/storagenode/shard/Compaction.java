@@ -75,6 +75,12 @@ final class Compaction {
     return true;
   }
 
+  /** Returns true if the container that was emptied last still takes its space. */
+  boolean awaitsDeletion() throws IOException {
+    var containers = log.containers();
+    return containers.hasFile(number) && writer.call(() -> containers.liveBytes(number)) == 0;
+  }
+
   private List<ShardStore.RequestMaker> readStep(Arena arena) {
     var copies = new ArrayList<ShardStore.RequestMaker>();
     try {

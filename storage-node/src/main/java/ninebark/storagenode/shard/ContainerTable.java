@@ -2,6 +2,7 @@ package ninebark.storagenode.shard;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -95,6 +96,9 @@ final class ContainerTable {
   private final Map<Integer, List<Long>> erasedOffsets = new HashMap<>();
   private int erasedOffsetCount;
 
+  /** The due containers in which a shard was erased since the disk was opened. */
+  private final BitSet withNewErasures = new BitSet();
+
   /** The container that the reclaimer works on, of which it must learn every further erasure. */
   private int takenNumber;
 
@@ -166,6 +170,9 @@ final class ContainerTable {
     if (!offsets.isEmpty() && (erasedOffsetCount < MAX_ERASED_OFFSETS || number == takenNumber)) {
       erasedOffsets.computeIfAbsent(number, _ -> new ArrayList<>()).addAll(offsets);
       erasedOffsetCount += offsets.size();
+    }
+    if (!offsets.isEmpty()) {
+      withNewErasures.set(number);
     }
     if (row.liveBytes() == 0 || row.erasedBytes() > 0) {
       due.add(number);
@@ -311,6 +318,10 @@ final class ContainerTable {
     return Optional.ofNullable(due.higher(after));
   }
 
+  Optional<Integer> lastWithNewErasures(int before) {
+    return Optional.of(withNewErasures.previousSetBit(before - 1)).filter(number -> number > 0);
+  }
+
   /** Takes a container out of the reclaimer's queue, until it changes again. */
   Work take(int number) throws IOException {
     var offsets = erasedOffsets(number);
@@ -322,6 +333,7 @@ final class ContainerTable {
   private void leaveQueue(int number) {
     erasedOffsetCount -= erasedOffsets(number).size();
     erasedOffsets.remove(number);
+    withNewErasures.clear(number);
     due.remove(number);
     publish();
   }

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import ninebark.storagenode.Deadline;
@@ -38,6 +39,10 @@ import org.slf4j.LoggerFactory;
  * <p>A <em>pass</em> visits the containers that are due, oldest first. A tombstone lies after its
  * shard, so one from before the pass is obsolete when the pass reaches it, unless the work on its
  * target has failed.
+ *
+ * <p>A pass can take a day, for example after an upgrade. So every second round of a pass visits
+ * the containers with new erasures out of turn, and keeps the tombstones whose targets the pass has
+ * not reached.
  *
  * <p>Threads: the disk's maintenance. Steps that must not run beside commits go to the writer.
  */
@@ -77,6 +82,8 @@ final class Reclaimer {
   /** The container that the pass has visited last; 0 between two passes. */
   private int cursor;
 
+  private boolean isOutOfTurn;
+
   Reclaimer(
       DiskFiles files, ShardIndex index, ContainerLog log, DiskWriter writer, DiskMetrics metrics) {
     this.files = files;
@@ -94,18 +101,16 @@ final class Reclaimer {
     }
     try {
       retryIfDue();
-      if (cursor == 0) {
+      if (!isInPass()) {
         if (!hasWork()) {
           return;
         }
         passStart = writer.call(index::indexedUpTo);
       }
-      do {
-        cursor = writer.call(() -> containers.nextDue(cursor)).orElse(0);
-        if (cursor != 0) {
-          attempt(cursor, () -> reclaim(cursor));
-        }
-      } while (cursor != 0 && !end.left().isZero());
+      isOutOfTurn = isInPass() && !isOutOfTurn && visitNewErasures(end);
+      if (!isOutOfTurn) {
+        continuePass(end);
+      }
       for (var step : lastSteps.entrySet()) {
         attempt(step.getKey(), () -> writer.run(step.getValue()));
       }
@@ -116,8 +121,36 @@ final class Reclaimer {
     }
   }
 
+  private void continuePass(Deadline end) throws IOException {
+    do {
+      cursor = writer.call(() -> containers.nextDue(cursor)).orElse(0);
+      if (isInPass()) {
+        attempt(cursor, () -> reclaim(cursor));
+      }
+    } while (isInPass() && !end.left().isZero());
+  }
+
+  /** Begins with the newest container, which the pass reaches last. Returns false without any. */
+  private boolean visitNewErasures(Deadline end) throws IOException {
+    var next = writer.call(() -> containers.lastWithNewErasures(Integer.MAX_VALUE));
+    boolean hasAny = next.isPresent();
+    while (next.isPresent()) {
+      int number = next.get();
+      attempt(number, () -> reclaim(number));
+      next =
+          end.left().isZero()
+              ? Optional.empty()
+              : writer.call(() -> containers.lastWithNewErasures(number));
+    }
+    return hasAny;
+  }
+
+  boolean isInPass() {
+    return cursor != 0;
+  }
+
   boolean hasWork() {
-    return cursor != 0 || containers.totals().dueCount() > 0;
+    return isInPass() || containers.totals().dueCount() > 0;
   }
 
   /** Has all headers of a container read again soon. The caller holds the {@link #lock}. */
@@ -130,7 +163,7 @@ final class Reclaimer {
     if (toRetry.isEmpty() && failed.isEmpty()) {
       retrySeconds = 0;
       nextRetry = Deadline.after(Duration.ZERO);
-    } else if (cursor == 0 && nextRetry.left().isZero()) {
+    } else if (!isInPass() && nextRetry.left().isZero()) {
       writer.run(() -> toRetry.forEach(containers::markDue));
       toRetry.clear();
       retrySeconds = Math.min(MAX_RETRY_SECONDS, 2 * retrySeconds + 1);
@@ -210,7 +243,7 @@ final class Reclaimer {
   }
 
   private boolean isNeeded(int target, int holder) {
-    return target != holder && failed.contains(target);
+    return target != holder && (target > cursor || failed.contains(target));
   }
 
   private boolean hasGrownInPass(int number, ContainerStats row) {
@@ -227,7 +260,7 @@ final class Reclaimer {
     if (row.liveBytes() > 0) {
       return false;
     }
-    if (hasGrownInPass(number, row)) {
+    if (hasGrownInPass(number, row) || (number > cursor && hasNeededTombstones(number, row))) {
       writer.run(() -> containers.markDue(number));
     } else if (hasNeededTombstones(number, row)) {
       toRetry.add(number);
@@ -262,8 +295,9 @@ final class Reclaimer {
         }
       }
     }
+    // A visit ahead of the pass keeps tombstones, so the pass still has to merge this container.
     long overhead =
-        areAll
+        areAll && number <= cursor
             ? row.recordBytes() - row.liveBytes() - punched - refused
             : row.holes().mergedOverheadBytes();
     var holes = new ContainerStats.Holes(row.deadBytes(), punched, refused, overhead);

@@ -387,17 +387,20 @@ public final class ShardStore implements ShardDisk, DiskInspector {
       if (log.state() == DiskState.SUSPECT) {
         runOnWriter(log::probe);
       }
-      return log.state() != DiskState.SUSPECT && freeSpace();
+      return log.state() != DiskState.SUSPECT && freeSpace(ROUND_TIME);
     } finally {
       maintenance.unlock();
     }
   }
 
-  private boolean freeSpace() throws IOException {
-    var end = Deadline.after(ROUND_TIME);
+  /** The part of {@link #maintain} that frees space. It takes at least one step. */
+  boolean freeSpace(Duration time) throws IOException {
+    var end = Deadline.after(time);
     do {
       reclaimer.round(end);
-      if (!compaction.round(Deadline.after(ROUND_TIME))) {
+      // Further copies would fill the disk while an emptied container waits for a long pass.
+      if ((reclaimer.isInPass() && compaction.awaitsDeletion())
+          || !compaction.round(Deadline.after(time))) {
         return reclaimer.hasWork();
       }
     } while (!end.left().isZero());

@@ -107,7 +107,8 @@ class CrashTest {
         case 0, 1, 2, 3, 4 -> putSome();
         case 5, 6 -> eraseSome();
         case 7 -> rewriteOne();
-        case 8, 9, 10 -> disk.store.maintain();
+        case 8 -> disk.store.maintain();
+        case 9, 10 -> disk.reclaimSteps(1 + disk.random.nextInt(3));
         default -> disk.store.flushIndex();
       }
     }

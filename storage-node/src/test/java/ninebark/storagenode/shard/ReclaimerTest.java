@@ -144,6 +144,66 @@ class ReclaimerTest {
   }
 
   @Test
+  void new_erasures_do_not_wait_for_the_long_pass_after_a_start() throws IOException {
+    store(1, 98, BYTES);
+    erase(IntStream.range(0, 19).map(container -> 5 * container).toArray());
+    disk.store.close();
+    disk.open();
+    disk.reclaimSteps(2);
+    erase(1, 2, 3, 4, 95, 96, 97);
+
+    disk.reclaimSteps(4);
+
+    assertThat(disk.store.containers()).doesNotContain(1);
+    assertThat(disk.files.allocatedBytes(ContainerFormat.fileName(20))).isLessThan(2L * BYTES);
+  }
+
+  @Test
+  void a_container_that_is_visited_early_keeps_the_tombstones_for_those_before_it()
+      throws IOException {
+    store(1, 28, BYTES);
+    erase(0, 5, 10, 15, 20, 25, 26, 27);
+    disk.reclaimSteps(2);
+    assertThat(disk.files.allocatedBytes(ContainerFormat.fileName(6))).isLessThan(2L * BYTES);
+
+    disk.loseIndexAndOpen();
+
+    assertHoldsOnly(BYTES, IntStream.range(0, 25).filter(number -> number % 5 != 0).toArray());
+  }
+
+  @Test
+  void the_tombstones_that_an_early_visit_has_kept_are_freed_by_the_pass() throws IOException {
+    store(1, 450, 300);
+    disk.put(450, BYTES);
+    disk.put(451, 1);
+    erase(IntStream.rangeClosed(0, 450).toArray());
+    disk.reclaimSteps(2);
+
+    disk.reclaim();
+
+    assertThat(disk.store.containers()).hasSize(1);
+    var row = disk.index.container(disk.store.containers().getFirst()).orElseThrow();
+    assertThat(row.overheadBytes()).isLessThan(4L * DiskFile.PAGE_BYTES);
+  }
+
+  @Test
+  void without_holes_the_copies_do_not_fill_the_disk_during_a_long_pass() throws IOException {
+    store(1, 200, BYTES);
+    disk.files.setPunchesHoles(false);
+    erase(IntStream.range(0, 200).filter(number -> number % 5 < 4).toArray());
+    disk.store.close();
+    disk.open();
+    long before = disk.allocatedBytes();
+
+    for (int step = 0; step < 30; step++) {
+      disk.reclaimSteps(1);
+      assertThat(disk.allocatedBytes()).isLessThan(before + disk.config.containerBytes());
+    }
+
+    assertThat(disk.allocatedBytes()).isLessThan(before * 9 / 10);
+  }
+
+  @Test
   void a_disk_at_rest_changes_no_file_even_after_a_start() throws IOException {
     store(1, 8, BYTES);
     erase(1, 6);

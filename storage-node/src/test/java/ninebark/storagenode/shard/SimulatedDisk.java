@@ -85,6 +85,13 @@ final class SimulatedDisk {
     }
   }
 
+  /** Frees space like a slow drive, on which each round has time for only one container. */
+  void reclaimSteps(int count) throws IOException {
+    for (int step = 0; step < count; step++) {
+      var _ = store.freeSpace(Duration.ZERO);
+    }
+  }
+
   /** Returns the space that the containers take in the file system. */
   long allocatedBytes() {
     return store.containers().stream()
