@@ -49,8 +49,8 @@ import picocli.CommandLine.Spec;
       "",
       "Examples:",
       "  ninebark bench codec --html codecs.html",
-      "  ninebark bench codec --scheme rs:17,3 --size 1MiB --cache hot,cold --threads 1,4",
-      "  ninebark bench codec --scheme rs:12,4 uniform:12,3,2 --erasures 1,2,3 --latex paper",
+      "  ninebark bench codec --scheme 'RS(17,3)' --size 1MiB --cache hot,cold --threads 1,4",
+      "  ninebark bench codec --scheme 'RS(12,4)' 'Uniform-LRC(12,3,2)' --erasures 1,2,3 --latex paper",
       "  ninebark bench codec --library ./libmine.so --coder isa-l --forks 3 --json mine.json",
       "",
       "bench/README.md shows how to add a coder.",
@@ -82,11 +82,11 @@ public final class BenchCodec implements Callable<Integer> {
       paramLabel = "SCHEME",
       arity = "1..*",
       description =
-          "Replication (3x), MDS codes such as Reed-Solomon (rs:6,2), or LRC (lrc:12,2,2,"
-              + " azure+1:48,4,3, uniform:48,4,3, azlrc:12,3,6, or with the shards of each local"
-              + " group: lrc:7,2,2:0-3/4-6),"
-              + " separated by blanks. Default: rs:6,2 rs:10,4 lrc:12,2,2 3x.")
-  private List<String> schemes = List.of("rs:6,2", "rs:10,4", "lrc:12,2,2", "3x");
+          "Replication (3x), MDS codes such as Reed-Solomon (RS(6,2)), or LRC (LRC(12,2,2),"
+              + " Azure-LRC+1(48,4,3), Uniform-LRC(48,4,3), AZ-LRC(12,3,6), or with the shards of each local"
+              + " group: LRC(7,2,2:0-3/4-6)),"
+              + " separated by blanks. Default: RS(6,2) RS(10,4) LRC(12,2,2) 3x.")
+  private List<String> schemes = List.of("RS(6,2)", "RS(10,4)", "LRC(12,2,2)", "3x");
 
   @Option(
       names = "--operation",

@@ -113,8 +113,8 @@ public record Shape(int k, int l, int m, List<Positions> groups) {
 
   /**
    * Parses a scheme of copies, Reed-Solomon or LRC in the notations of {@link Redundancy#parse},
-   * also with more shards. An LRC may name a layout, as in {@code uniform:48,4,3}, or the shards
-   * that each local parity covers, as in {@code lrc:7,2,2:0-3,9/4-6,10}.
+   * also with more shards. An LRC may name a layout, as in {@code Uniform-LRC(48,4,3)}, or the
+   * shards that each local parity covers, as in {@code LRC(7,2,2:0-3,9/4-6,10)}.
    */
   public static Shape parse(String text) {
     var plain = text.strip().toLowerCase(Locale.ROOT);
@@ -129,7 +129,7 @@ public record Shape(int k, int l, int m, List<Positions> groups) {
       var redundancy = Redundancy.parse(text);
       if (!(redundancy instanceof Redundancy.ReedSolomon)) {
         throw new IllegalArgumentException(
-            "found '%s', expected rs:K,M; choose Clay or Hitchhiker with --coder".formatted(text));
+            "found '%s', expected RS(K,M); choose Clay or Hitchhiker with --coder".formatted(text));
       }
       return new Shape(redundancy.k(), 0, redundancy.n() - redundancy.k());
     }

@@ -233,7 +233,7 @@ class CodecHarnessIT {
     return shell(
         commands
             .group(1)
-            .replace("rs:12,4 lrc:12,3,2", schemes)
+            .replace("'RS(12,4)' 'LRC(12,3,2)'", schemes)
             .replace("--coder isa-l,clay", "--coder table,clay")
             .replace(" --size 64KiB --forks 3", BRIEFLY));
   }

@@ -131,7 +131,7 @@ public record LabBrowser(BrowserPage page) implements AutoCloseable {
         TopCommands.line(List.of(DurabilityCommand.class))
             .setOut(new PrintWriter(out))
             .setErr(new PrintWriter(out))
-            .execute(line.substring("ninebark ".length()).split(" ", -1));
+            .execute(line.substring("ninebark ".length()).replace("'", "").split(" ", -1));
     assertThat(exitCode).as("%s%n%s", line, out).isZero();
     return JsonMapper.shared().readTree(out.toString());
   }

@@ -401,7 +401,7 @@ class LabPageTest {
     lab.go("view=nines&scheme=<img src=x>&colour=red&az=3&__proto__=1");
     assertThat(lab.text("errors"))
         .contains("scheme: found '<img src=x>'", "colour: unknown setting");
-    assertThat(lab.text("command")).isEqualTo("ninebark durability --scheme rs:6,2 --azs 3");
+    assertThat(lab.text("command")).isEqualTo("ninebark durability --scheme 'RS(6,2)' --azs 3");
   }
 
   @Test
@@ -508,7 +508,7 @@ class LabPageTest {
       assertThat(Nines.ofYearlyLoss(console.results().get("summary").value()).value())
           .isCloseTo(nines, within(1e-3));
       assertThat(console.text("command"))
-          .contains("--scheme rs:10,4 --afr 3 ", "--first-day rs:6,2");
+          .contains("--scheme 'RS(10,4)' --afr 3 ", "--first-day 'RS(6,2)'");
       console.press("Rebuild");
       assertThat(console.text("view-rebuild")).contains("15 drives");
       console.set("Drives that repair together", "7");

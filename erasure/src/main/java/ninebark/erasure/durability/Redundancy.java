@@ -315,7 +315,7 @@ public sealed interface Redundancy {
     var match = Spelling.TEXT.matcher(text.strip());
     if (!match.matches()) {
       throw new IllegalArgumentException(
-          "expected a scheme such as rs:6,2, 17+3, 3x, clay:10,4, hitchhiker:10,4, lrc:12,2,2 or azlrc:12,3,6, found '%s'"
+          "expected a scheme such as RS(6,2), 3x, Clay(10,4), Hitchhiker(10,4), LRC(12,2,2) or AZ-LRC(12,3,6), found '%s'"
               .formatted(text));
     }
     if (match.group("copies") != null) {

@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
       "",
       "Examples:",
       "  ninebark durability availability",
-      "  ninebark durability availability --scheme rs:6,2 --azs 4 --shared 0",
+      "  ninebark durability availability --scheme 'RS(6,2)' --azs 4 --shared 0",
       "  ninebark durability availability --az-up 99.99%% --cells 100 --cells-per-customer 5",
       "",
       "Exit codes: 0 success, 2 invalid command line."
@@ -38,8 +38,8 @@ public final class AvailabilityCommand implements Callable<Integer> {
 
   @Option(
       names = "--scheme",
-      description = "rs:6,2, 17+3, 3x, lrc:12,2,2 or azlrc:12,3,6. Default: ${DEFAULT-VALUE}.")
-  private String scheme = "rs:5,4";
+      description = "RS(6,2), 3x, LRC(12,2,2) or AZ-LRC(12,3,6). Default: ${DEFAULT-VALUE}.")
+  private String scheme = "RS(5,4)";
 
   @Option(
       names = "--azs",

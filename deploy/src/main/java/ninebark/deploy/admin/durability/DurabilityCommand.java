@@ -55,13 +55,13 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Examples:",
-      "  ninebark durability --scheme rs:6,2 --azs 2/2/2/2 --afr 1.6 --repair 6h",
-      "  ninebark durability --scheme rs:5,4 --azs 3/3/3 --az-loss-rate 1e-4 --corruption 1e-4"
+      "  ninebark durability --scheme 'RS(6,2)' --azs 2/2/2/2 --afr 1.6 --repair 6h",
+      "  ninebark durability --scheme 'RS(5,4)' --azs 3/3/3 --az-loss-rate 1e-4 --corruption 1e-4"
           + " --scrub 14d",
-      "  ninebark durability --scheme rs:6,2 --method all --explain",
-      "  ninebark durability --scheme rs:3,1 --repair 2d --read-errors 1e-14 --objects 4e6 --groups 1",
-      "  ninebark durability --scheme rs:10,4 --first-day rs:6,2 --index-copies 3",
-      "  ninebark durability compare rs:6,2 rs:5,4 3x --azs 3 --az-loss-rate 1e-3",
+      "  ninebark durability --scheme 'RS(6,2)' --method all --explain",
+      "  ninebark durability --scheme 'RS(3,1)' --repair 2d --read-errors 1e-14 --objects 4e6 --groups 1",
+      "  ninebark durability --scheme 'RS(10,4)' --first-day 'RS(6,2)' --index-copies 3",
+      "  ninebark durability compare 'RS(6,2)' 'RS(5,4)' 3x --azs 3 --az-loss-rate 1e-3",
       "  ninebark durability --common-mistakes",
       "  ninebark durability page nines.html",
       "  ninebark durability --live",
@@ -77,7 +77,7 @@ public final class DurabilityCommand implements Callable<Integer> {
     all
   }
 
-  private static final String DEFAULT_SCHEME = "rs:6,2";
+  private static final String DEFAULT_SCHEME = "RS(6,2)";
   private static final Duration SNAPSHOT_INTERVAL = Duration.ofMinutes(10);
 
   @Spec private CommandSpec spec;
@@ -85,8 +85,8 @@ public final class DurabilityCommand implements Callable<Integer> {
   @Option(
       names = "--scheme",
       description =
-          "rs:6,2, 17+3, 3x, lrc:12,2,2 (local parities over data), azlrc:12,3,6 (over global"
-              + " parities too), clay:10,4, hitchhiker:10,4. A code may have 1000 shards, an LRC 255. Default: ${DEFAULT-VALUE}.")
+          "RS(6,2), or 6+2 without quotes in a shell. Also 3x, LRC(12,2,2) (local parities over data), AZ-LRC(12,3,6) (over global"
+              + " parities too), Clay(10,4), Hitchhiker(10,4). A code may have 1000 shards, an LRC 255. Default: ${DEFAULT-VALUE}.")
   private String scheme = DEFAULT_SCHEME;
 
   @Option(
@@ -292,8 +292,8 @@ public final class DurabilityCommand implements Callable<Integer> {
               paramLabel = "SCHEME",
               arity = "0..*",
               description =
-                  "Schemes to compare. Default: 3x rs:4,2 rs:6,2 rs:6,3 rs:5,4 rs:10,4 rs:11,7 17+3"
-                      + " lrc:12,2,2 azlrc:12,3,6.")
+                  "Schemes to compare. Default: 3x RS(4,2) RS(6,2) RS(6,3) RS(5,4) RS(10,4) RS(11,7) RS(17,3)"
+                      + " LRC(12,2,2) AZ-LRC(12,3,6).")
           List<String> schemes,
       @Mixin AssumptionOptions compared,
       @Option(names = "--json", description = "Print JSON.") boolean asJson) {
@@ -338,15 +338,15 @@ public final class DurabilityCommand implements Callable<Integer> {
   private static final List<String> COMPARED =
       List.of(
           "3x",
-          "rs:4,2",
-          "rs:6,2",
-          "rs:6,3",
-          "rs:5,4",
-          "rs:10,4",
-          "rs:11,7",
+          "RS(4,2)",
+          "RS(6,2)",
+          "RS(6,3)",
+          "RS(5,4)",
+          "RS(10,4)",
+          "RS(11,7)",
           "17+3",
-          "lrc:12,2,2",
-          "azlrc:12,3,6");
+          "LRC(12,2,2)",
+          "AZ-LRC(12,3,6)");
 
   private static final double ELEVEN_NINES = 1e-11;
 

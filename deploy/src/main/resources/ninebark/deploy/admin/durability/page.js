@@ -16,7 +16,7 @@ const VIEWS = {
   parity: [() => parityView.draw()],
   break: [a => mapView.show(a), texts => commandLine('durability', texts, FLEET_OPTIONS)],
   codes: [calculated(codesView), (texts, a) => commandLine(
-    ['durability compare', ...COMPARED.map(scheme.read).includes(a.scheme) ? [] : [...COMPARED, texts.scheme.replace(/\((.*)\)/, ':$1')]].join(' '), texts, CAUSE_OPTIONS.slice(1))],
+    ['durability compare', ...COMPARED.map(scheme.read).includes(a.scheme) ? [] : [...COMPARED, texts.scheme].map(codeWord)].join(' '), texts, CAUSE_OPTIONS.slice(1))],
   clock: [a => clockView.show(a), texts => commandLine('durability --method all', texts, STRIPE_OPTIONS)],
   rebuild: [calculated(rebuildView), texts => commandLine('durability --explain', {...texts, repair: ''}, STRIPE_OPTIONS)],
   nines: [calculated(ninesView), texts => commandLine('durability', texts, FLEET_OPTIONS)],

@@ -29,10 +29,12 @@ const batch = kind('a share and a factor such as 10%:5, whose product is at most
   const [, share, times] = text.match(/^(\d+\.?\d*)%:(\d+\.?\d*)$/) ?? [];
   return share > 0 && times > 1 && share / 100 * times <= 1 ? {share: share / 100, times: +times} : undefined;
 });
-const scheme = kind(`a code such as 3x, rs:6,2, clay:10,4, hitchhiker:10,4 or lrc:12,2,2, with at most 13 copies or ${MAX_SHARDS} shards (LRC: ${MAX_LRC_SHARDS}, with 4 local and 6 global parities)`, text => {
+const scheme = kind(`a code such as 3x, RS(6,2), Clay(10,4), Hitchhiker(10,4) or LRC(12,2,2), with at most 13 copies or ${MAX_SHARDS} shards (LRC: ${MAX_LRC_SHARDS}, with 4 local and 6 global parities)`, typed => {
+  // Addresses write RS(6,2) as rs:6,2, because parentheses end a link in many programs.
+  const text = typed.replace('az-', 'az').replace(/\((.*)\)$/, ':$1');
   const [k, m, g] = (text.match(/\d+/g) ?? []).map(Number), coversGlobal = text.startsWith('az');
   if (/^\d+x$/.test(text)) return between(k, 1, 13) && rs(1, k - 1);
-  if (/^(rs:\d+,\d+|rs\(\d+,\d+\)|\d+\+\d+)$/.test(text)) return k >= 1 && k + m <= MAX_SHARDS ? rs(k, m) : undefined;
+  if (/^(rs:\d+,\d+|\d+\+\d+)$/.test(text)) return k >= 1 && k + m <= MAX_SHARDS ? rs(k, m) : undefined;
   if (/^(clay|hitchhiker):\d+,\d+$/.test(text)) return k >= 2 && m >= 2 && k + m <= MAX_SHARDS ? (text.startsWith('clay') ? clay : hitchhiker)(k, m) : undefined;
   const fits = k >= 1 && m >= 1 && m <= 4 && g <= 6 && k + m + g <= MAX_LRC_SHARDS && k % m === 0 && !(coversGlobal && g % m);
   return /^(az)?lrc:\d+,\d+,\d+$/.test(text) && fits ? lrc(k, m, g, coversGlobal) : undefined;
@@ -140,11 +142,14 @@ const isChanged = (texts, name) => (texts[name] ?? SETTINGS[name].byDefault) !==
 const addressOf = texts => [`view=${texts.view ?? SETTINGS.view.byDefault}`, ...Object.keys(SETTINGS)
   .filter(name => name !== 'view' && isChanged(texts, name)).map(name => `${name}=${encodeURI(withoutSpaces(texts[name]))}`)].join('&');
 
+/** Returns the usual spelling of a code as a word of a shell. */
+const codeWord = text => scheme.read(text).label.replace(/.*\)$/, label => `'${label}'`);
+
 /** Returns a command line with the named settings. It leaves out defaults, and options that the command would refuse together. */
 function commandLine(command, texts, names) {
   const unused = texts.repair ? ['detect', 'queue', 'disk', 'peers', 'bw', 'single-spare'] : texts['single-spare'] ? ['peers', 'bw'] : [];
   const isNeeded = name => name === 'scheme' || name === 'az' || isChanged(texts, name) && !unused.includes(name);
   const value = name => withoutSpaces(texts[name] ?? SETTINGS[name].byDefault);
   return ['ninebark', command, ...names.filter(isNeeded).map(name => name === 'no-priority' ? `--${name}`
-    : `--${name === 'az' ? 'azs' : name} ${value(name).includes('(') ? `'${value(name)}'` : value(name)}`)].join(' ');
+    : `--${name === 'az' ? 'azs' : name} ${SETTINGS[name].kind === scheme ? codeWord(value(name)) : value(name)}`)].join(' ');
 }

@@ -106,9 +106,9 @@ class DurabilityCommandTest {
   @Test
   void the_command_of_the_readme_goes_on_to_two_changes_that_each_reach_eleven_nines()
       throws IOException {
-    var options = "--scheme rs:6,2 --repair 6h --explain";
+    var options = "--scheme 'RS(6,2)' --repair 6h --explain";
     assertThat(Path.of("../README.md")).content().contains("./ninebark durability " + options);
-    assertThat(run(options).out())
+    assertThat(run(options.replace("'", "")).out())
         .containsSubsequence(
             "9.4 nines",
             "f = 3.22e-10 / 1e-11 = 32.2",
@@ -209,7 +209,7 @@ class DurabilityCommandTest {
       delimiter = '|',
       textBlock =
           """
-          --scheme raid6                 | expected a scheme such as rs:6,2
+          --scheme raid6                 | expected a scheme such as RS(6,2)
           --scheme rs:6                  | expected 2 numbers after 'rs', found 1 in 'rs:6'
           --azs 3/3/3                     | RS(6,2) has 8 shards, but the AZs 3/3/3 hold 9
           --azs three                     | expected --azs as shards per AZ (2/2/2/2) or a number of AZs (4), found 'three'

@@ -273,4 +273,12 @@ class ConfigFileTest {
         .isInstanceOf(ConfigException.class)
         .hasMessageNotContaining("s3cret");
   }
+
+  @Test
+  void a_code_may_have_each_spelling_that_the_commands_accept() throws Exception {
+    for (var text : List.of("RS(4,2)", "rs:4,2", "4+2")) {
+      var config = ConfigFile.parse("classes: {STANDARD: {scheme: '%s'}}".formatted(text), "test");
+      assertThat(config.classes().get("STANDARD").scheme()).contains(Scheme.rs(4, 2));
+    }
+  }
 }
