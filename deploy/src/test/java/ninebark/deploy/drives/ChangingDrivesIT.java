@@ -83,7 +83,6 @@ class ChangingDrivesIT {
       Owner.upload(store.client(), "last");
       owner.awaitOk();
       // Shards may still be on handoff disks, which lowers the number for a while.
-      owner.await("the failure of 3 drives can lose");
       Await.await(
           Owner.TIMEOUT,
           () -> store.json("/status").at("/classes/0/tolerance/remainingRedundancy").asInt() == 2);
@@ -97,7 +96,10 @@ class ChangingDrivesIT {
   }
 
   private StoreProcess start() throws IOException {
-    var file = Files.writeString(folder.resolve("ninebark.yaml"), Owner.QUICK + "disks: " + drives);
+    var file =
+        Files.writeString(
+            folder.resolve("ninebark.yaml"),
+            Owner.QUICK + "durability: {parity: {STANDARD: 2}}\ndisks: " + drives);
     return StoreProcess.start(
         drives.getLast().resolve("server"),
         StoreProcess.Options.PLAIN

@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.Bodies;
 import ninebark.deploy.fixture.Mounts;
+import ninebark.deploy.fixture.Owner;
 import ninebark.deploy.fixture.StoreProcess;
 import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.Tag;
@@ -86,6 +87,10 @@ class GrowingServerIT {
         if (first == 0) {
           s3.createBucket(r -> r.bucket(BUCKET));
           put(s3);
+        } else {
+          new Owner(store.pages())
+              .admin()
+              .command("/codes/change", Map.of("accept-less-protection", "yes"));
         }
         var before = s3.headObject(r -> r.bucket(BUCKET).key("object-0"));
         var stop = new AtomicBoolean();

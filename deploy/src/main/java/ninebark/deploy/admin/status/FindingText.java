@@ -369,6 +369,10 @@ enum FindingText {
       Level.OK,
       "the store's time is catching up with a downtime or a jump of the clock, so locks end and data expires up to {2 h} late",
       "no action is needed if the clock is right; 'ninebark node clock confirm' ends the delay at once"),
+  WEAKER_CODE_IN_USE(
+      Level.OK,
+      "some data is still stored with {RS(4,2)}, which survives fewer failures than the present codes",
+      "wait: it is re-encoded automatically"),
   OTHER_CODES(
       Level.OK,
       "{RS(4,3) would hold 14 % more than the present code RS(3,3)}",

@@ -700,6 +700,11 @@ final class Findings {
 
   private void durability() {
     snapshot
+        .earlierKindsWithData()
+        .map(StripeKind::scheme)
+        .filter(snapshot.map()::isWeakerThanChosen)
+        .forEach(scheme -> report(FindingText.WEAKER_CODE_IN_USE, scheme));
+    snapshot
         .trouble()
         .durability()
         .offer()

@@ -938,6 +938,11 @@ class StatusEvaluationTest {
     assertThat(evaluated().kinds().values())
         .extracting(snapshot().dataFolders()::remainingRedundancy)
         .containsExactly(mayFail);
+    var view = StatusView.of("", evaluated(), Links.NONE, Optional.empty(), Optional.empty());
+    var shown = view.classes().getFirst().tolerance().orElseThrow();
+    int whenHealthy = silentHours == 0 ? mayFail : 2;
+    assertThat(shown.usual()).isEqualTo(whenHealthy);
+    assertThat(shown.survives()).startsWith("survives any " + whenHealthy);
   }
 
   private static StatusSnapshot.Trouble withCertificate(Duration left) {
