@@ -271,8 +271,8 @@ class VersionCostTest {
 
     var replaced = submit(put("a", stripes(1)));
 
-    // The ledger follows both the new version and the replaced one.
-    assertThat(replaced.touched()).isLessThanOrEqualTo(FEW + 2);
+    // The ledger follows both the new version and the replaced one, and reads its leftovers.
+    assertThat(replaced.touched()).isLessThanOrEqualTo(FEW + 3);
     assertThat(replaced.written()).isLessThanOrEqualTo(FEW);
     assertThat(new QueryEvaluator(rows).evaluate(new Query.CountGarbage()))
         .isEqualTo(new Query.Count(1, 4 << 20));
