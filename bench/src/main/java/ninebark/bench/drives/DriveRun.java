@@ -52,7 +52,10 @@ final class DriveRun {
 
   private static final List<String> SIZES = List.of("64k", "256k", "1m", "16m");
 
-  /** With {@link #FIXED_CODE}, these objects have shards of 100 KiB, 1.6 MiB and 3.8 MiB. */
+  /**
+   * With {@link #FIXED_CODE}, these objects have shards of 100 KiB, 1.6 MiB and 3.8 MiB. A large
+   * upload that finds no memory for a pack has shards of 0.8 MiB instead.
+   */
   private static final List<String> REBUILT_SIZES = List.of("500k", "8m", "19m");
 
   private static final String FIXED_CODE = "classes: {STANDARD: {scheme: \"RS(5,3)\"}}\n";
