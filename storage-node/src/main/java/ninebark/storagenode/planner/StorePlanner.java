@@ -327,14 +327,26 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
         : "add a drive of the same device class first, or configure a narrower scheme";
   }
 
-  /** Plans that draining disks stay, with the codes for all disks. */
+  /**
+   * Plans that draining disks stay. That has no preview, so the store takes the codes for all disks
+   * only if it is re-encoding anyway, or if they survive more failures.
+   */
   public Relocation.Result cancelDrain(ClusterMap map, Collection<DiskId> disks) {
     var result = Relocation.cancelDrain(map, disks);
     if (!(result instanceof Relocation.Result.Planned(var kept))) {
       return result;
     }
     // Groups that were created during the drain lack these disks.
-    return replan(map, map.next(kept.disks(), kept.groups(), kept.draining(), true, kept.failed()));
+    var changed = map.next(kept.disks(), kept.groups(), kept.draining(), true, kept.failed());
+    var replanned = replan(map, changed);
+    var present = shape(changed);
+    var used = present.schemes();
+    return replanned instanceof Relocation.Result.Planned(var planned)
+            && !shape(planned).schemes().equals(used)
+            && map.activeGroups().stream().allMatch(group -> used.contains(group.scheme()))
+            && present.lostProtection(shape(planned)).isEmpty()
+        ? new Relocation.Result.Planned(changed)
+        : replanned;
   }
 
   private Relocation.Result replan(ClusterMap before, ClusterMap changed) {

@@ -187,6 +187,26 @@ class StorePlannerTest {
   }
 
   @Test
+  void a_cancelled_drain_does_not_bring_codes_that_the_owner_has_not_agreed_to()
+      throws ConfigException {
+    var store = new PlannedStore("8 8 8 8 8 8");
+    store.add(0, "8");
+    drainAndCancel(store);
+    assertThat(store.code()).hasToString("RS(3,3)");
+
+    store.changeCodes(store.planner);
+    drainAndCancel(store);
+    assertThat(store.code()).as("the code before the drain").hasToString("RS(4,3)");
+  }
+
+  private static void drainAndCancel(PlannedStore store) throws ConfigException {
+    var disk = store.disksOf(3);
+    store.publish(
+        PlannedStore.planned(store.planner.drain(store.map, disk, GroupBytes.NONE, false)));
+    store.finish(PlannedStore.planned(store.planner.cancelDrain(store.map, disk)));
+  }
+
+  @Test
   void the_code_of_a_cancelled_drain_counts_as_weak() throws ConfigException {
     var store = new PlannedStore("4 4 4");
     store.publish(
