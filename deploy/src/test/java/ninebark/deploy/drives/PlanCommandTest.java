@@ -222,6 +222,15 @@ class PlanCommandTest {
   }
 
   @Test
+  void the_nines_of_hard_disks_include_the_parts_of_the_aws_cli() {
+    assertThat(run(EIGHT_DRIVES.strip())).contains("3 drives 10.9 to 11.2");
+    assertThat(run(EIGHT_DRIVES + "--objects 100k"))
+        .contains("10.9 nines if all data", "WARNING: With parts of 8 MiB")
+        .endsWith("exit 1");
+    assertThat(run(EIGHT_DRIVES + "--drive-type FLASH")).doesNotContain("8 MiB");
+  }
+
+  @Test
   void impossible_inputs_are_refused_with_the_reason() {
     assertThat(run(EIGHT_DRIVES + "--objects many --uploads-per-day 0"))
         .contains("found 'many', expected a number")

@@ -258,8 +258,7 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured, do
   private double bytesPerSecond(Disk disk) {
     return countedShare
         * Math.min(
-            measuredRate(disk)
-                .orElse(disk.shareOfRate() * MissingTime.assumedBytesPerSecond(disk.deviceClass)),
+            scatteredRate(disk, MissingTime.assumedBytesPerSecond(disk.deviceClass)),
             seekLimit(disk));
   }
 
@@ -268,15 +267,24 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured, do
       Disk disk, Scheme scheme, RebuildRate cluster, boolean isTakenOver) {
     double model = isTakenOver ? cluster.ofDrive(scheme) : cluster.ofNewDrive(scheme);
     double rate =
-        measuredRate(disk)
-            .map(found -> isTakenOver ? found : Math.min(found, model))
-            .orElse(disk.shareOfRate() * model);
+        isTakenOver
+            ? scatteredRate(disk, model)
+            : Math.min(scatteredRate(disk, model), disk.shareOfRate() * model);
     double writers = Math.max(1, model / MissingTime.assumedBytesPerSecond(disk.deviceClass));
     return countedShare * Math.min(rate, writers * seekLimit(disk));
   }
 
-  private Optional<Double> measuredRate(Disk disk) {
-    return Optional.ofNullable(measured.get(disk.deviceClass)).map(MeasuredRebuild::bytesPerSecond);
+  /**
+   * Returns the rate once a turnover has scattered the shards. A fast rebuild may have found them
+   * side by side, so short shards lower a measured rate too, though not below what is assumed for
+   * them.
+   */
+  private double scatteredRate(Disk disk, double assumed) {
+    double found =
+        Optional.ofNullable(measured.get(disk.deviceClass))
+            .map(MeasuredRebuild::bytesPerSecond)
+            .orElse(assumed);
+    return Math.min(found, disk.shareOfRate() * Math.max(found, assumed));
   }
 
   /** Returns the rate that the seeks of one drive allow. */

@@ -7,9 +7,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.deploy.setup.text.Table;
 import ninebark.erasure.durability.Nines;
 import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.placement.FaultTolerance;
 import ninebark.storagenode.units.Amounts;
 
@@ -68,14 +71,17 @@ record ParityTable(Plan plan) {
 
   private static void addRow(Table table, String option, Plan one) {
     var code = one.costs().longTerm();
-    var durability = one.durability();
+    var durability = one.durabilityOfParts();
     table.row(
         option,
         codes(one),
         PlanText.bytes(one.installation().rawBytes() * code.k() / code.n()),
         PlanText.bytes(one.usable().dataBytes()),
         mayFail(one),
-        durability.nines(),
+        Stream.of(durability, one.durability())
+            .map(each -> each.nines().toString())
+            .distinct()
+            .collect(Collectors.joining(" to ")),
         years(1 / durability.lossesPerYear().applyAsDouble(one.stripeCount())),
         equivalents(one));
   }
@@ -123,6 +129,10 @@ record ParityTable(Plan plan) {
             ("'After parity' is the figure to compare with other calculators. 'Plan with' fills the drives to %s, and leaves room for deleted data."
                     + " The nines are those of one object in a year, and assume a copy of the root key; 'any loss' is about the whole store.")
                 .formatted(PlanText.percent(Space.ADVISED_FILL)))
+        + (plan.installation().deviceClass() == DeviceClass.HDD
+            ? PlanText.wrap(
+                "The lower nines and 'any loss' hold if all data comes in parts of 8 MiB, as from the AWS CLI, because those are rebuilt more slowly. Parts of 32 MiB avoid nearly all of that.")
+            : "")
         + (plan.hasConfiguredScheme()
             ? ""
             : PlanText.wrap(

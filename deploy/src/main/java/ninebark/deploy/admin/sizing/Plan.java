@@ -36,6 +36,9 @@ import ninebark.storagenode.planner.RebuildRate;
 public final class Plan {
   static final double DAY_SECONDS = 86_400;
 
+  /** The length of the parts in which the AWS CLI uploads. Each has a pack of its own. */
+  static final double PART_BYTES = 8 << 20;
+
   /** The length of the rows of one object in the files of the index. */
   private static final double INDEX_BYTES_PER_OBJECT = 142;
 
@@ -218,9 +221,10 @@ public final class Plan {
     return config.classes().get(StorageClasses.STANDARD).scheme().isPresent();
   }
 
-  /** Returns the number of packs and of other stripes, each of which can be lost by itself. */
+  /** Returns the number of packs or parts, and of other stripes. Each can be lost by itself. */
   long stripeCount() {
-    return (long) Math.ceil(packCount() + unpackedCount());
+    return (long)
+        Math.ceil(Math.max(packCount(), space.dataBytes() / PART_BYTES) + unpackedCount());
   }
 
   public WorkCosts costs() {
@@ -581,11 +585,23 @@ public final class Plan {
   }
 
   public PlannedDurability durability() {
+    return durability(rebuildBytesPerSecond());
+  }
+
+  /** Returns the durability if all data comes in parts, whose short shards slow a rebuild. */
+  PlannedDurability durabilityOfParts() {
+    double share =
+        MissingTime.shareOfRate(store.deviceClass(), PART_BYTES / costs.longTerm().k())
+            / MissingTime.shareOfRate(store.deviceClass(), costs.shardBytes());
+    return durability(Math.max(1, Math.min(1, share) * rebuildBytesPerSecond()));
+  }
+
+  private PlannedDurability durability(double rebuildBytesPerSecond) {
     long free =
         (long) Math.max(0, fullestDriveFactor * (double) store.driveBytes() - rebuiltBytes());
     var drives =
         new PlannedDurability.Drives(
-            store.deviceClass(), (long) rebuiltBytes(), free, rebuildBytesPerSecond());
+            store.deviceClass(), (long) rebuiltBytes(), free, rebuildBytesPerSecond);
     return PlannedDurability.of(standard, config, drives, store.isCluster());
   }
 

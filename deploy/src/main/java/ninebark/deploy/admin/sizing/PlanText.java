@@ -127,12 +127,17 @@ public record PlanText(Plan plan) {
 
   private String durability() {
     var found = plan.durability();
+    var ofParts = plan.durabilityOfParts().nines().toString();
     return found.nines()
         + " nines per object and year against failing drives"
         + found.withAzLoss().map(", %s if AZs can be destroyed"::formatted).orElse("")
         + (found.needsSecondSite()
             ? ";\n              only a second site can raise the latter"
-            : "");
+            : "")
+        + (ofParts.equals(found.nines().toString())
+            ? ""
+            : ";\n              %s nines if all data comes in parts of 8 MiB, as from the AWS CLI"
+                .formatted(ofParts));
   }
 
   private String passes() {
@@ -217,6 +222,11 @@ public record PlanText(Plan plan) {
       warnings.add(
           "The durability is below its goal of %s nines. More or smaller drives raise it, and --parity accepts it."
               .formatted(digits(durability.goal())));
+    } else if (plan.costs().objectBytes() > Plan.PART_BYTES
+        && plan.durabilityOfParts().nines().value() < durability.goal()
+        && !plan.hasConfiguredScheme()) {
+      warnings.add(
+          "With parts of 8 MiB, the durability is below its goal. Let clients upload parts of 32 MiB, or choose a --parity.");
     }
     return warnings;
   }

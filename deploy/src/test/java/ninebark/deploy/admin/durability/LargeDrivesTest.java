@@ -259,6 +259,18 @@ class LargeDrivesTest {
             "16 TB at 65.5 MB/s (assumed for shards of 839 kB on average)");
   }
 
+  /** The benchmark rebuilds these shards at 172 MB/s as uploaded, and at 127 after a turnover. */
+  @Test
+  void a_fast_rebuild_of_short_shards_does_not_count_for_the_time_after_a_turnover()
+      throws Exception {
+    var map = drives(8, DeviceClass.HDD, 20);
+    shardCount = 8 * 16 * TB / ((8 << 20) / 5);
+    measure(172);
+    assertThat(filled(map, 80).view().text(false)).contains("16 TB at 116 MB/s");
+    measure(90);
+    assertThat(filled(map, 80).view().text(false)).contains("16 TB at 90 MB/s");
+  }
+
   @Test
   void the_first_small_uploads_do_not_count_as_typical_of_full_drives() throws Exception {
     shardCount = 14 * 1_000_000L;
