@@ -230,6 +230,14 @@ class PlanCommandTest {
     assertThat(run(EIGHT_DRIVES + "--drive-type FLASH")).doesNotContain("8 MiB");
   }
 
+  /** Nine drives that are 90 % full could take over a tenth only with their very last byte. */
+  @Test
+  void ten_ssds_count_on_neither_their_reserves_nor_the_parity_of_older_data() {
+    assertThat(run("plan --drives 10 --drive-size 2TB --drive-type FLASH"))
+        .containsPattern("\\(default\\) [^-]* 2 drives 10\\.\\d [^-]* RAIDZ2, MinIO's EC:2")
+        .contains("The default misses the goal");
+  }
+
   @Test
   void impossible_inputs_are_refused_with_the_reason() {
     assertThat(run(EIGHT_DRIVES + "--objects many --uploads-per-day 0"))

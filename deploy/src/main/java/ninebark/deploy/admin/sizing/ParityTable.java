@@ -99,7 +99,7 @@ record ParityTable(Plan plan) {
   /** MinIO gives at most half of its drives to parity. */
   private static String equivalents(Plan one) {
     var names = new StringJoiner(", ");
-    int parity = parity(one);
+    int parity = Math.min(parity(one), one.costs().uploadScheme().m());
     if (!one.installation().isCluster() && parity <= MAX_RAIDZ_PARITY) {
       names.add(one.costs().longTerm().k() == 1 ? "a mirror" : "RAIDZ" + parity);
     }

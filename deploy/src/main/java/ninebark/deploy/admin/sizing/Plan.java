@@ -39,6 +39,9 @@ public final class Plan {
   /** The length of the parts in which the AWS CLI uploads. Each has a pack of its own. */
   static final double PART_BYTES = 8 << 20;
 
+  /** The part of a drive that no rebuild can fill, because of its reserves and its shard index. */
+  private static final double RESERVED_SHARE = 0.005;
+
   /** The length of the rows of one object in the files of the index. */
   private static final double INDEX_BYTES_PER_OBJECT = 142;
 
@@ -597,8 +600,8 @@ public final class Plan {
   }
 
   private PlannedDurability durability(double rebuildBytesPerSecond) {
-    long free =
-        (long) Math.max(0, fullestDriveFactor * (double) store.driveBytes() - rebuiltBytes());
+    double freeShare = Math.max(0, 1 - RESERVED_SHARE - space.fill());
+    long free = (long) (freeShare * fullestDriveFactor * (double) store.driveBytes());
     var drives =
         new PlannedDurability.Drives(
             store.deviceClass(), (long) rebuiltBytes(), free, rebuildBytesPerSecond);
