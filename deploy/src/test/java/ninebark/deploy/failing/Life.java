@@ -35,6 +35,7 @@ final class Life {
   private final Fault fault;
   private final FailingFiles files;
   private final Site site;
+  private Path oldDrive;
   private boolean isReplaced;
   private boolean wasRevived;
   private boolean wasRestarted;
@@ -109,6 +110,11 @@ final class Life {
           .forEach(size -> assertThat(site.put(size)).isEqualTo(200));
       assertThat(site.put(Site.LARGE)).isEqualTo(200);
     }
+    if (fault.phase() == Phase.REPLACEMENT) {
+      // With any other drive, the phase would lack the operations that make a new mirror.
+      Waiting.await(Site.TIMEOUT, () -> site.driveWithMirror().isPresent());
+      oldDrive = site.driveWithMirror().orElseThrow();
+    }
     if (fault.phase() == Phase.START) {
       site.stop();
     }
@@ -176,15 +182,27 @@ final class Life {
 
   /** Takes the next step of a replacement, and returns true once the new drive is mounted. */
   private boolean replaceDrive() throws IOException {
-    var drive = site.drives().getFirst();
-    if (!isReplaced) {
-      var disks = site.server().admin("POST", "/disks/replace?disk=" + drive).text();
-      isReplaced = disks.contains(DiskFault.REPLACED.description());
-      if (isReplaced) {
-        site.exchange(drive);
-      }
+    if (!isReplaced && requestReplacement().contains(DiskFault.REPLACED.description())) {
+      site.exchange(oldDrive);
+      isReplaced = true;
     }
     return isReplaced;
+  }
+
+  private String requestReplacement() {
+    return site.server().admin("POST", "/disks/replace?disk=" + oldDrive).text();
+  }
+
+  /** Follows the advice for a drive to which the fault has moved the data folder. */
+  private boolean finishReplacement() throws Exception {
+    if (!isReplaced && requestReplacement().contains("Stop the server, replace the drive")) {
+      site.stop();
+      site.exchange(oldDrive);
+      site.start();
+      Waiting.await(Site.TIMEOUT, () -> requestReplacement().contains(oldDrive.toString()));
+      isReplaced = true;
+    }
+    return replaceDrive();
   }
 
   private void checkDuringFault() throws IOException {
@@ -192,6 +210,11 @@ final class Life {
       Pace.pause(FAULT_TIME);
     }
     site.put(Site.MEDIUM);
+    if (fault.phase() == Phase.REPLACEMENT && !fault.errno().isShortage()) {
+      // A new start must still meet the fault, however slow the machine is.
+      Waiting.await(
+          Site.TIMEOUT, () -> site.server().isServing() || site.server().failure().isPresent());
+    }
     if (mustKeepRunning()) {
       assertThat(site.server().failure()).as("the process has ended").isEmpty();
     }
@@ -217,7 +240,7 @@ final class Life {
       site.start();
     }
     if (fault.phase() == Phase.REPLACEMENT) {
-      Waiting.await(Site.TIMEOUT, () -> revive() && replaceDrive());
+      Waiting.await(Site.TIMEOUT, () -> revive() && finishReplacement());
     }
     if (!Waiting.holdsWithin(Site.TIMEOUT, this::isHealthy)) {
       assertThat(site.problems()).as("problems after the fault").isEmpty();

@@ -107,6 +107,16 @@ final class Site implements AutoCloseable {
         : List.of();
   }
 
+  Optional<Path> driveWithMirror() {
+    return drives().stream()
+        .filter(
+            drive ->
+                Stream.ofNullable(drive.resolve("index-mirror").toFile().list())
+                    .flatMap(Stream::of)
+                    .anyMatch(name -> name.startsWith("log-")))
+        .findFirst();
+  }
+
   private void mount(Path path) throws IOException {
     volumes.add(new Volume(path, DRIVE_MEBIBYTES));
     volumes.getLast().mountEmpty();
