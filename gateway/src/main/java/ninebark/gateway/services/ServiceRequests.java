@@ -112,8 +112,10 @@ public record ServiceRequests(
       case Address.RESERVED_BUCKET -> {
         var path = request.target().path();
         name = path.substring(path.lastIndexOf('/') + 1);
+        // The regular report of another site changes no setting, unlike its withdrawal.
         isAdministrative =
             path.startsWith(MinioApi.ADMIN)
+                && !(MinioApi.isMonitoring(path) && request.body().length > 0)
                 && (!request.method().equals("GET") || name.startsWith("export"));
         parameters =
             AuditRules.parameters(QueryParameters.parse(request.target().query(), MAX_PARAMETERS));
