@@ -32,7 +32,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 
@@ -91,7 +90,7 @@ public final class HttpServer {
   private final Condition idle = lock.newCondition();
   private final Channel listener;
   private final AtomicBoolean isCheckScheduled = new AtomicBoolean();
-  private Deadline nextReload = Deadline.after(RELOAD_INTERVAL);
+  private long reloadedNanos = System.nanoTime();
   private volatile boolean draining;
   private volatile boolean keepsConnections = true;
 
@@ -258,8 +257,8 @@ public final class HttpServer {
     if (!connections.isEmpty() || !rejected.isEmpty()) {
       scheduleCheck();
     }
-    if (nextReload.left().isZero()) {
-      nextReload = Deadline.after(RELOAD_INTERVAL);
+    if (System.nanoTime() - reloadedNanos >= RELOAD_INTERVAL.toNanos()) {
+      reloadedNanos = System.nanoTime();
       certificates.ifPresent(ServerCertificates::reload);
     }
     long now = System.nanoTime();
