@@ -90,7 +90,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
   /** Copies take at most this part of the free space, without their parity, so uploads go on. */
   private static final int ROOM_DIVISOR = 4;
 
-  /** The room on full disks, which keep space for compaction. */
+  /** The room on nearly full disks, which keep space for compaction. */
   private static final int LEAST_ROOM_PACKS = 64;
 
   private final Index index;
@@ -437,6 +437,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
     long freeBytes = 0;
     double liveFill = 0;
     boolean isFull = false;
+    boolean needsSpace = false;
     for (var disk : groups.stream().flatMap(group -> group.disks().stream()).distinct().toList()) {
       var status = disks.apply(disk);
       var folder = current.location(disk).filter(_ -> status.state().isSound());
@@ -447,7 +448,8 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
         double live = (double) liveBytes.getOrDefault(disk, 0L);
         liveFill = Math.max(liveFill, live / (double) Math.max(1, status.usedBytes() + free));
         freeBytes += free;
-        isFull |= status.state() == DiskState.FULL;
+        needsSpace |= status.needsSpace();
+        isFull |= status.state() == DiskState.FULL && !status.isAboutToHaveSpace();
       }
     }
     var target = Packs.Target.of(groups, true);
@@ -465,7 +467,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
         target,
         packBytes,
         isLastResort ? 0 : GarbageBudget.share(liveFill, isTurningOver),
-        Math.max(freeBytes / ROOM_DIVISOR, LEAST_ROOM_PACKS * packBytes) - copied);
+        Math.max(freeBytes / ROOM_DIVISOR, needsSpace ? LEAST_ROOM_PACKS * packBytes : 0) - copied);
   }
 
   /** Returns the shards of each disk, without their share of the deleted blobs. */
