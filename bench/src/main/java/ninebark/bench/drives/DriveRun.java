@@ -282,11 +282,12 @@ final class DriveRun {
     var objects = objects("STANDARD", "256k", dataBytes);
     var reads = createStoreWithReads(objects);
     drives.setDelays(false);
-    // Compaction begins below one half, so the first deletions do not start it.
-    var deletes = objects.deletes();
-    clients().send(deletes.subList(0, objects.count() / 2));
+    server().startReencoding();
+    await("re-encoding", () -> !server().isReencoding());
     settle();
-    clients().send(deletes.subList(objects.count() / 2, objects.count() * 3 / 4));
+    clients().send(objects.deletes().subList(0, objects.count() / 2));
+    // Compaction follows a re-encoding at once.
+    server().startReencoding();
     measureWork("compaction", reads, DriveWork::writtenBytes);
   }
 
