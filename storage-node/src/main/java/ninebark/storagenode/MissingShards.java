@@ -19,7 +19,8 @@ import ninebark.erasure.ShardSet;
  * <p>A position becomes <em>unverified</em> when its disk is found empty. It stays so until a
  * comparison with the group's other disks proves that the disk holds its shards. Until then any
  * stripe may lack that shard. A <em>gap</em> is a set of shards that at least one stripe lacks, as
- * reported by a reader or writer.
+ * reported by a reader or writer. A gap does not name its stripe, and a reader reports only what it
+ * has read. So all gaps of a group may belong to the same stripe, and they count together.
  *
  * <p>Each entry carries the number of the report that created it. A verification clears only what
  * was reported before it began.
@@ -58,11 +59,18 @@ public record MissingShards(
     return gaps.keySet().stream().reduce(unverifiedShards(), ShardSet::plus);
   }
 
-  /** Returns the sets of shards that one stripe may lack, if some positions cannot be read. */
-  public List<ShardSet> possible(ShardSet absent) {
+  /**
+   * Returns the sets of shards that one stripe may lack, if some positions cannot be read. The sum
+   * of several gaps ends at the number of parity shards: it forbids any further loss, but it is no
+   * evidence that a stripe is unreadable.
+   */
+  public List<ShardSet> possible(ShardSet absent, int parityCount) {
     var anyStripe = absent.plus(unverifiedShards());
-    return Stream.concat(Stream.of(anyStripe), gaps.keySet().stream().map(anyStripe::plus))
-        .toList();
+    var sum = anyStripe;
+    for (int shard : reportedShards().stream().toArray()) {
+      sum = sum.size() < parityCount ? sum.with(shard) : sum;
+    }
+    return Stream.concat(Stream.of(sum), gaps.keySet().stream().map(anyStripe::plus)).toList();
   }
 
   /** Returns this with further unverified positions. */

@@ -67,7 +67,7 @@ public record ListChanges(
     if (own.stream()
         .flatMap(disk -> map.groupsUsing(disk).stream())
         .filter(group -> !empty.contains(group.id()))
-        .anyMatch(group -> ShardVerification.remainingRedundancy(group, isAbsent) < 0)) {
+        .anyMatch(group -> ShardVerification.guaranteedRedundancy(group, isAbsent) < 0)) {
       return Optional.of(
           ("some objects may be readable only with %s. Bring it or the other offline machines back;"
                   + " if it is lost for good, run 'ninebark disk fail --force' for its disks, and"

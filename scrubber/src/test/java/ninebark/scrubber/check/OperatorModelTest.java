@@ -463,15 +463,7 @@ class OperatorModelTest {
         note(gateway.name + " finds " + key + " damaged");
         home.flip(key, 0);
         gateway.damaged.add(StripeKey.of(key));
-        // The degraded read turns to the other data shards, and so finds those that are lost too.
-        var found = ShardSet.of(shard);
-        for (int other = 0; other < storedData(stripe); other++) {
-          if (cluster.assignedDisk(stripe.key().shard(other)).state == DiskState.UP
-              && !isHeld(group(gateway, stripe), stripe, other)) {
-            found = found.with(other);
-          }
-        }
-        gateway.losses.add(new StripeLoss(stripe.key(), found, ShardSet.EMPTY, now));
+        gateway.losses.add(StripeLoss.of(key, now));
         gateway.missingShards.renew();
       }
     }

@@ -124,8 +124,22 @@ public final class ShardVerification {
     return least;
   }
 
+  /**
+   * Returns the remaining redundancy for deciding whether the absent disks may go. It is negative
+   * also if a stripe would be unreadable only in case several gaps belong to it.
+   */
+  public static int guaranteedRedundancy(PlacementGroup group, Predicate<DiskId> isAbsent) {
+    return Math.min(
+        remainingRedundancy(group, isAbsent),
+        remainingRedundancy(group, absent(group, isAbsent).plus(group.missing().reportedShards())));
+  }
+
   /** Returns the sets of shards that the weakest stripes of a group may lack. */
   static Collection<ShardSet> possiblyMissing(PlacementGroup group, Predicate<DiskId> isAbsent) {
+    return group.missing().possible(absent(group, isAbsent), group.scheme().m());
+  }
+
+  private static ShardSet absent(PlacementGroup group, Predicate<DiskId> isAbsent) {
     var absent = ShardSet.EMPTY;
     for (int shard = 0; shard < group.disks().size(); shard++) {
       // While a position moves, each of its shards may be on either disk.
@@ -133,7 +147,7 @@ public final class ShardVerification {
         absent = absent.with(shard);
       }
     }
-    return group.missing().possible(absent);
+    return absent;
   }
 
   /** Returns the same for a stripe that lacks these shards. */

@@ -117,11 +117,13 @@ class ShardVerificationTest {
   }
 
   @Test
-  void gaps_of_different_stripes_do_not_add_up_but_each_adds_to_unverified_positions() {
+  void gaps_add_up_against_further_losses_but_do_not_show_that_a_stripe_is_unreadable() {
     var gaps = Map.of(GROUP, Set.of(ShardSet.of(1), ShardSet.of(2)));
     var after = ShardVerification.reportGaps(map, gaps).orElseThrow();
-    assertThat(redundancy(after)).isEqualTo(1);
+    assertThat(redundancy(after)).isZero();
     assertThat(redundancy(after, 7)).isZero();
+    assertThat(ShardVerification.guaranteedRedundancy(after.groups().getFirst(), disk(7)::equals))
+        .isEqualTo(-1);
     assertThat(redundancy(emptied(after, 1))).describedAs("shard 1 and shard 2").isZero();
   }
 

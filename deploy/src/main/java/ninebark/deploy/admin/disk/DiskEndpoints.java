@@ -232,7 +232,7 @@ public record DiskEndpoints(
     long fatal =
         map.get().groups().stream()
             .filter(group -> ids.stream().anyMatch(group::uses))
-            .filter(group -> ShardVerification.remainingRedundancy(group, this::isAbsent) < 0)
+            .filter(group -> ShardVerification.guaranteedRedundancy(group, this::isAbsent) < 0)
             .count();
     return fatal > 0 && !force
         ? Response.error(
@@ -444,7 +444,7 @@ public record DiskEndpoints(
 
   private static int remainingRedundancyWithout(
       DiskId id, PlacementGroup group, Predicate<DiskId> isAbsent) {
-    return ShardVerification.remainingRedundancy(
+    return ShardVerification.guaranteedRedundancy(
         group, one -> one.equals(id) || isAbsent.test(one));
   }
 

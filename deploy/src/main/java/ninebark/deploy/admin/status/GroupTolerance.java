@@ -53,11 +53,7 @@ record GroupTolerance(
     var groups = snapshot.map().groups(kind);
     var azs = new TreeSet<String>();
     snapshot.map().disks().forEach(place -> azs.add(place.az()));
-    int now =
-        groups.stream()
-            .mapToInt(group -> remaining(group, snapshot, Optional.empty()))
-            .min()
-            .orElse(0);
+    int now = groups.stream().mapToInt(group -> remaining(group, snapshot)).min().orElse(0);
     // The failure of an AZ changes only the groups that use it.
     Map<String, Integer> without = new HashMap<>();
     for (var group : groups) {
@@ -65,7 +61,7 @@ record GroupTolerance(
           .flatMap(disk -> snapshot.map().location(disk).stream())
           .map(DiskLocation::az)
           .distinct()
-          .forEach(az -> without.merge(az, remaining(group, snapshot, Optional.of(az)), Math::min));
+          .forEach(az -> without.merge(az, remainingWithout(az, group, snapshot), Math::min));
     }
     var failures = new ArrayList<AzFailure>();
     for (var az : azs) {
@@ -127,11 +123,15 @@ record GroupTolerance(
     return group.withMissing(missing);
   }
 
-  private static int remaining(
-      PlacementGroup group, StatusSnapshot snapshot, Optional<String> failedAz) {
+  private static int remaining(PlacementGroup group, StatusSnapshot snapshot) {
     return ShardVerification.remainingRedundancy(
+        withQueuedRepairs(group, snapshot), disk -> !snapshot.disk(disk).isIntact());
+  }
+
+  private static int remainingWithout(String az, PlacementGroup group, StatusSnapshot snapshot) {
+    return ShardVerification.guaranteedRedundancy(
         withQueuedRepairs(group, snapshot),
-        disk -> !snapshot.disk(disk).isIntact() || isIn(failedAz, disk, snapshot));
+        disk -> !snapshot.disk(disk).isIntact() || isIn(Optional.of(az), disk, snapshot));
   }
 
   private static boolean isIn(Optional<String> az, DiskId disk, StatusSnapshot snapshot) {

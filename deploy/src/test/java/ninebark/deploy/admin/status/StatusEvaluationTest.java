@@ -446,7 +446,7 @@ class StatusEvaluationTest {
     missing.put(GROUP, Set.of(ShardSet.of(0), ShardSet.of(2)));
     repair = Map.of(1, 2);
     var now = evaluated();
-    assertThat(now.kinds().get(StripeKind.of(SCHEME)).remainingRedundancy()).isEqualTo(1);
+    assertThat(now.kinds().get(StripeKind.of(SCHEME)).remainingRedundancy()).isZero();
     // Some stripes miss a shard in az-1, others in az-3: no AZ may fail for both.
     assertThat(azsThatMayFail(now)).isEmpty();
     missing.put(GROUP, Set.of(ShardSet.of(0)));
