@@ -222,7 +222,7 @@ final class RepairSchedule {
         continue;
       }
       var first = start(entry, group.get(), used, ConcurrentHashMap.newKeySet(), now);
-      throttle.began();
+      throttle.began(now.nanos());
       first.batch.add(first.plan);
       if (entry.listed().isPresent()) {
         fillBatch(first, entry, cluster, now);
@@ -569,6 +569,10 @@ final class RepairSchedule {
         .values()
         .forEach(repair -> counts.merge(repair.plan.remainingRedundancy(), 1, Integer::sum));
     return counts;
+  }
+
+  long pausedNanos() {
+    return throttle.pausedNanos();
   }
 
   int runningCount() {

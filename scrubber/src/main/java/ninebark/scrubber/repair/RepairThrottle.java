@@ -30,6 +30,14 @@ final class RepairThrottle {
   private final PriorityQueue<Long> restsUntil = new PriorityQueue<>();
   private int running;
   private int slotCount;
+  private long totalPausedNanos;
+
+  /**
+   * The length of the pause that began when the last repair ended, if all slots were resting then.
+   */
+  private long pauseNanos;
+
+  private long lastEndNanos;
 
   RepairThrottle(RepairConfig config) {
     this.config = config;
@@ -51,7 +59,16 @@ final class RepairThrottle {
     return taken < slotCount;
   }
 
-  void began() {
+  /** Returns the total time in which no repair ran because all slots rested. */
+  long pausedNanos() {
+    return totalPausedNanos;
+  }
+
+  void began(long nowNanos) {
+    if (pauseNanos > 0) {
+      totalPausedNanos += Math.min(pauseNanos, nowNanos - lastEndNanos);
+      pauseNanos = 0;
+    }
     running++;
   }
 
@@ -65,6 +82,8 @@ final class RepairThrottle {
       }
       restsUntil.add(nowNanos + BackgroundThrottle.restNanos(tookNanos, percent));
     }
+    lastEndNanos = nowNanos;
+    pauseNanos = running == 0 && !hasSlot(true, nowNanos) ? nextSlotNanos(nowNanos) : 0;
   }
 
   /** Returns the time until the next slot has rested, {@code Long.MAX_VALUE} if none rests. */

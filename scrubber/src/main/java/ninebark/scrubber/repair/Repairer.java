@@ -125,7 +125,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
   private final Map<Long, Thread> repairs = new ConcurrentHashMap<>();
   private volatile Optional<Instant> oldestDue = Optional.empty();
   private final RepairTally tally = new RepairTally();
-  private final RebuildMeter rebuilds = new RebuildMeter();
+  private final RebuildMeter rebuilds;
   private final LongAdder repairCount = new LongAdder();
   private final LongAdder waitMillis = new LongAdder();
   private final LongAdder repairMillis = new LongAdder();
@@ -185,6 +185,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     this.clock = clock;
     repair = new StripeRepair(map, disks, tasks, referenceState, ParallelTasks.VIRTUAL);
     schedule = new RepairSchedule(config);
+    rebuilds = new RebuildMeter(config.busySharePercent());
     metrics = new RepairMetrics(meters, this);
     rounds.reportBacklog(
         () ->
@@ -492,7 +493,8 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
                     target.drive().deviceClass(),
                     work.writtenBytes() / work.repairedCount(),
                     now - took.toNanos(),
-                    now));
+                    now,
+                    locked(schedule::pausedNanos)));
   }
 
   private void note(PlannedRepair plan, RepairOutcome outcome, Duration took) {

@@ -230,6 +230,9 @@ class RepairScheduleTest {
     schedule.ended(urgent.getFirst(), intact(urgent.getFirst()), world, now);
     pass(Duration.ofSeconds(1));
     assertThat(schedule.begin(world, now)).describedAs("the rest is over").hasSize(2);
+    assertThat(Duration.ofNanos(schedule.pausedNanos()))
+        .describedAs("the rest without the urgent repair")
+        .isEqualTo(Duration.ofMillis(15_999));
   }
 
   @Test
