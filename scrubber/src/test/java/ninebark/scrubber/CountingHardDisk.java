@@ -63,11 +63,15 @@ final class CountingHardDisk implements ShardDisk {
   private final TreeMap<ShardKey, Held> shards = new TreeMap<>();
   private final Deque<ReadAhead> cached = new ArrayDeque<>();
   private final Set<ShardKey> justWritten = new HashSet<>();
+  private final int shardBytes;
+  private final double seeksWithinShard;
   private int end;
   private int head;
   private double seconds;
 
-  CountingHardDisk(ShardDisk original, int shardBytes) {
+  CountingHardDisk(ShardDisk original, int shardBytes, double seeksWithinShard) {
+    this.shardBytes = shardBytes;
+    this.seeksWithinShard = seeksWithinShard;
     this.original = original;
     checksums = BlockChecksums.of(MemorySegment.ofArray(new byte[shardBytes]));
   }
@@ -104,6 +108,8 @@ final class CountingHardDisk implements ShardDisk {
       int distance = Math.abs(range.from() - head);
       seconds += distance > NEAR_BYTES ? SEEK_SECONDS : distance / BYTES_PER_SECOND;
       seconds += (range.to() - range.from()) / BYTES_PER_SECOND;
+      int wholeShards = (range.to() - range.from()) / shardBytes;
+      seconds += wholeShards * seeksWithinShard * SEEK_SECONDS;
       head = range.to();
       cached.addFirst(range);
       while (cached.stream().mapToLong(run -> run.to() - run.from()).sum() > CACHE_BYTES) {

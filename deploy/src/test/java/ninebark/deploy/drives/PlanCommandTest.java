@@ -223,9 +223,9 @@ class PlanCommandTest {
 
   @Test
   void the_nines_of_hard_disks_include_the_parts_of_the_aws_cli() {
-    assertThat(run(EIGHT_DRIVES.strip())).contains("3 drives 10.9 to 11.2");
+    assertThat(run(EIGHT_DRIVES.strip())).contains("3 drives 10.8 to 11.2");
     assertThat(run(EIGHT_DRIVES + "--objects 100k"))
-        .contains("10.9 nines if all data", "WARNING: With parts of 8 MiB")
+        .contains("10.8 nines if all data", "WARNING: With parts of 8 MiB")
         .endsWith("exit 1");
     assertThat(run(EIGHT_DRIVES + "--drive-type FLASH")).doesNotContain("8 MiB");
   }

@@ -22,15 +22,16 @@ public record MissingTime(
 
   /**
    * The bytes that a hard disk could transfer in the time of the seeks that a rebuild needs for
-   * each shard without a neighbour: 10 ms at 200 MB/s.
+   * each shard after many turnovers: 1.75 seeks of 10 ms at 200 MB/s.
    */
-  private static final double HDD_SEEK_BYTES = 2e6;
+  private static final double HDD_SEEK_BYTES = 3.5e6;
 
   /**
    * Returns the part of the assumed rate that remains with shards of this mean length, at most 1.
    * Shards that lie side by side are rebuilt at the full rate. But a turnover may leave each shard
-   * between holes, and the store cannot see how far that has gone, so each counts with a seek. For
-   * example, a part of 8 MiB has shards of 0.8 MiB with RS(10,4), which leave 44 % of the rate.
+   * between holes and split over several extents, and the store cannot see how far that has gone,
+   * so each counts with those seeks. For example, a part of 8 MiB has shards of 0.8 MiB with
+   * RS(10,4), which leave 35 % of the rate.
    */
   public static double shareOfRate(DeviceClass deviceClass, double shardBytes) {
     return switch (deviceClass) {

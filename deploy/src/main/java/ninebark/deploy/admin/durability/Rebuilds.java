@@ -89,7 +89,7 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured, do
   private static final double SOURCE_BYTES_PER_CORE_SECOND = 700e6;
 
   /** Packs are rarely quite full, so a rate above this share needs no explanation. */
-  private static final double NOTABLE_SHARE = 0.9;
+  private static final double NOTABLE_SHARE = 0.87;
 
   static Rebuilds of(
       ClusterMap map,

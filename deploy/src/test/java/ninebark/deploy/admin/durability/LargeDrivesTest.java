@@ -255,8 +255,8 @@ class LargeDrivesTest {
     assertThat(nines(flash)).isEqualTo(onFlash);
     assertThat(filled(map, 80).view().text(false))
         .contains(
-            "12.8 TB at 65.5 MB/s (assumed for shards of 839 kB on average)",
-            "16 TB at 65.5 MB/s (assumed for shards of 839 kB on average)");
+            "12.8 TB at 53.2 MB/s (assumed for shards of 839 kB on average)",
+            "16 TB at 53.2 MB/s (assumed for shards of 839 kB on average)");
   }
 
   /** The benchmark rebuilds these shards at 172 MB/s as uploaded, and at 127 after a turnover. */
@@ -266,9 +266,9 @@ class LargeDrivesTest {
     var map = drives(8, DeviceClass.HDD, 20);
     shardCount = 8 * 16 * TB / ((8 << 20) / 5);
     measure(172);
-    assertThat(filled(map, 80).view().text(false)).contains("16 TB at 116 MB/s");
-    measure(90);
-    assertThat(filled(map, 80).view().text(false)).contains("16 TB at 90 MB/s");
+    assertThat(filled(map, 80).view().text(false)).contains("16 TB at 102 MB/s");
+    measure(80);
+    assertThat(filled(map, 80).view().text(false)).contains("16 TB at 80 MB/s");
   }
 
   @Test
