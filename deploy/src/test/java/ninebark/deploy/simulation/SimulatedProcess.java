@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
  * The threads of one process. Threads that it starts belong to it, too. A killed process simply
@@ -17,6 +18,7 @@ public final class SimulatedProcess implements Executor {
   private boolean isAlive = true;
   private boolean isPaused;
   private long clockErrorMillis;
+  private Consumer<Thread> observer = _ -> {};
 
   public SimulatedProcess(Scheduler scheduler, String name) {
     this.scheduler = scheduler;
@@ -72,6 +74,11 @@ public final class SimulatedProcess implements Executor {
     return clockErrorMillis;
   }
 
+  /** Sets the observer of all threads of this process that start or wake up. */
+  void onWakeUp(Consumer<Thread> newObserver) {
+    observer = newObserver;
+  }
+
   /** Called by the JDK when a thread can continue. */
   @Override
   public void execute(Runnable step) {
@@ -80,6 +87,7 @@ public final class SimulatedProcess implements Executor {
 
   /** Returns true if the thread may continue now; otherwise it waits here, or ends. */
   boolean mayRun(Scheduler.Task task) {
+    observer.accept(task.thread());
     if (isAlive && isPaused) {
       held.add(task);
     }

@@ -103,7 +103,7 @@ final class Simulation {
    * Loads the library that would be loaded by a thread of its own during the first simulation. Such
    * a thread competes with the simulated ones for locks of the JDK, and they may then wait forever.
    */
-  private static void loadLibraries() throws InterruptedException {
+  static void loadLibraries() throws InterruptedException {
     var _ = Crc.CRC64NVME.start();
     for (var thread : Thread.getAllStackTraces().keySet()) {
       if (thread.getName().equals("crc64-loader")) {

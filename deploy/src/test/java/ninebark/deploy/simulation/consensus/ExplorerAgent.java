@@ -74,7 +74,26 @@ public final class ExplorerAgent implements ClassFileTransformer {
 
   private final Map<String, List<String>> synchronizedMethods = new ConcurrentHashMap<>();
 
-  private ExplorerAgent() throws IOException {
+  /** False if only the threads of Ratis are simulated, so that no {@link Schedule} is needed. */
+  private final boolean explores;
+
+  /** The agent for whole servers, with real files and RocksDB. */
+  public static final class OnlyThreads {
+    private static final Pattern REPLACED =
+        Pattern.compile(
+            "join|isAlive|new.*|onTimeout|orTimeout|delayedExecutor|tryRegister|create|print");
+
+    private OnlyThreads() {}
+
+    public static void premain(String jar, Instrumentation instrumentation)
+        throws IOException, ReflectiveOperationException, UnmodifiableClassException {
+      SimulationAgent.premain(jar, instrumentation);
+      instrumentation.addTransformer(new ExplorerAgent(false));
+    }
+  }
+
+  private ExplorerAgent(boolean explores) throws IOException {
+    this.explores = explores;
     // Reflection would load the classes in the signatures before they can be changed.
     for (var method : ClassFile.of().parse(bytesOf(OWN + "SimulatedCalls")).methods()) {
       for (var all :
@@ -95,7 +114,7 @@ public final class ExplorerAgent implements ClassFileTransformer {
   public static void premain(String jar, Instrumentation instrumentation)
       throws IOException, ReflectiveOperationException, UnmodifiableClassException {
     SimulationAgent.premain(jar, instrumentation);
-    instrumentation.addTransformer(new ExplorerAgent());
+    instrumentation.addTransformer(new ExplorerAgent(true));
   }
 
   private static byte[] bytesOf(String name) throws IOException {
@@ -111,7 +130,7 @@ public final class ExplorerAgent implements ClassFileTransformer {
       return null;
     }
     try {
-      if (name.equals(ROCKS) || name.equals(ROCKS + "$View")) {
+      if (explores && (name.equals(ROCKS) || name.equals(ROCKS + "$View"))) {
         return SimulationAgent.rename(bytesOf(name.replace(ROCKS, FILE_ROWS)), FILE_ROWS, ROCKS);
       }
       return REDIRECTED.matcher(name).matches() ? rewrite(name, bytes) : null;
@@ -125,7 +144,7 @@ public final class ExplorerAgent implements ClassFileTransformer {
 
   private byte[] rewrite(String name, byte[] bytes) {
     var files = ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(HIERARCHY));
-    boolean isPreempted = PREEMPTED.matcher(name).matches();
+    boolean isPreempted = explores && PREEMPTED.matcher(name).matches();
     return files.transformClass(
         files.parse(bytes),
         (type, element) -> {
@@ -216,7 +235,8 @@ public final class ExplorerAgent implements ClassFileTransformer {
             : call.typeSymbol().insertParameterTypes(0, owner);
     if (name.equals("<init>") && call.owner().asInternalName().equals(THREAD)) {
       code.invokespecial(SIMULATED_THREAD, name, call.typeSymbol());
-    } else if (replacements.containsKey(key(owner, name, type))) {
+    } else if (replacements.containsKey(key(owner, name, type))
+        && (explores || OnlyThreads.REPLACED.matcher(name).matches())) {
       code.invokestatic(CALLS, name, type);
     } else if (owner.equals(FUTURE)
         && name.endsWith("Async")

@@ -123,12 +123,15 @@ public final class SimulatedCalls {
 
   @Replaces(Executors.class)
   public static ExecutorService newFixedThreadPool(int size, ThreadFactory threads) {
-    return Executors.newFixedThreadPool(size, newThreadFactory(schedule.machine() + "-pool"));
+    return Executors.newFixedThreadPool(
+        size, newThreadFactory(schedule == null ? "pool" : schedule.machine() + "-pool"));
   }
 
   @Replaces(CompletableFuture.class)
   public static Executor delayedExecutor(long delay, TimeUnit unit) {
-    return task -> schedule.later(Duration.ofNanos(unit.toNanos(delay)), task);
+    return schedule == null
+        ? SimulatedEdge.delayedExecutor(delay, unit, Runnable::run)
+        : task -> schedule.later(Duration.ofNanos(unit.toNanos(delay)), task);
   }
 
   @Replaces(CompletableFuture.class)
