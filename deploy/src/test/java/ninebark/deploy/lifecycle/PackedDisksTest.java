@@ -1,6 +1,8 @@
 package ninebark.deploy.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,13 +10,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.OptionalLong;
 import java.util.Random;
+import ninebark.deploy.admin.sizing.Installation;
+import ninebark.deploy.admin.sizing.Plan;
 import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.Bodies;
 import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.StoredObjects;
 import ninebark.deploy.fixture.TestStore;
+import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Soak;
 import ninebark.storagenode.fixture.Waiting;
@@ -29,6 +36,10 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 class PackedDisksTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String NO_GRACE = "garbage-collection: {grace: 0 s}\n";
+  private static final String COPIED = "ninebark_pack_compaction_bytes_total";
+
+  /** Seven such objects fill a pack on disks of 32 MiB. */
+  private static final int TURNOVER_LENGTH = 215 << 10;
 
   @TempDir Path folder;
   private final StoredObjects objects = new StoredObjects();
@@ -96,7 +107,7 @@ class PackedDisksTest {
       Await.await(
           TIMEOUT,
           () ->
-              store.pages().metric("ninebark_pack_compaction_bytes_total") > 0
+              store.pages().metric(COPIED) > 0
                   && store.pages().json("/classes").required("deletedBytesInPacks").asLong() == 0);
     }
     var data = folder.resolve("data");
@@ -177,9 +188,7 @@ class PackedDisksTest {
       store.reencode("STANDARD");
     }
     for (int i = 0; i < 4; i++) {
-      Folders.delete(folder.resolve("disk-" + i + "/containers"));
-      Folders.delete(folder.resolve("disk-" + i + "/index"));
-      Files.createDirectory(folder.resolve("disk-" + i + "/containers"));
+      wipe(i);
     }
     try (var store = start(config)) {
       Waiting.awaitAsserted(
@@ -211,9 +220,124 @@ class PackedDisksTest {
             .as("bytes until the first refusal in round %d", round)
             .isGreaterThan(first * 9 / 10);
       }
-      assertThat(store.pages().metric("ninebark_pack_compaction_bytes_total")).isPositive();
+      assertThat(store.pages().metric(COPIED)).isPositive();
       objects.check(s3);
     }
+  }
+
+  @Tag("soak")
+  @Test
+  void a_store_that_is_90_percent_full_turns_over_as_planned_and_can_be_repaired()
+      throws Exception {
+    // The reserve is as negligible as on a real drive.
+    var config =
+        disks(8)
+            + NO_GRACE
+            + """
+        disk: {capacity-bytes: 32 MiB, reserve-bytes: 0}
+        lifecycle: {day-length: 10 min}
+        classes: {STANDARD: {scheme: "RS(6,2)", survives-disks-count: 2, survives-azs-count: 0}}
+        """;
+    try (var store = start(config);
+        var s3 = store.clientWithoutRetries()) {
+      s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
+      // Packing needs room for its copies, as it has when a store fills over many days.
+      for (int count : new int[] {390, 210, 100, 60}) {
+        objects.put(s3, count, TURNOVER_LENGTH);
+        pack(store);
+      }
+      var planned = plan(config).space();
+      var random = new Random(1);
+      turnOver(store, s3, random);
+      double copied = store.pages().metric(COPIED);
+      long replaced = turnOver(store, s3, random);
+
+      // With this garbage, the objects fill the disks to between 89 and 92 %.
+      Waiting.awaitAsserted(
+          TIMEOUT,
+          () -> assertThat(garbageShare(store)).isCloseTo(planned.deletedShare(), within(0.02)));
+      System.out.printf(
+          "garbage %.3f, copies %.2f, planned %s%n",
+          garbageShare(store), (store.pages().metric(COPIED) - copied) / replaced, planned);
+      assertThat((store.pages().metric(COPIED) - copied) / replaced)
+          .isCloseTo(planned.inPacks().copiesPerByte(), withinPercentage(35));
+    }
+    wipe(0);
+    try (var store = start(config + "scrub: {start-delay: 0 s}\n")) {
+      Waiting.awaitAsserted(
+          TIMEOUT,
+          () -> {
+            var held =
+                store
+                    .pages()
+                    .json("/disks")
+                    .get("disks")
+                    .valueStream()
+                    .mapToLong(disk -> disk.get("heldBytes").asLong())
+                    .summaryStatistics();
+            assertThat(held.getMin()).isGreaterThan(held.getMax() * 98 / 100);
+            assertThat(store.pages().metric("ninebark_repair_queue")).isZero();
+          });
+    }
+    wipe(1);
+    wipe(2);
+    try (var store = start(config);
+        var s3 = store.client()) {
+      objects.check(s3);
+    }
+  }
+
+  /** Replaces a sixth of the objects in several steps, and returns their bytes. */
+  private long turnOver(TestStore store, S3Client s3, Random random) throws Exception {
+    long stored = objects.bytes();
+    long replaced = 0;
+    while (replaced < stored / 6) {
+      objects.delete(s3, _ -> random.nextInt(100) < 2);
+      for (; objects.bytes() < stored; replaced += TURNOVER_LENGTH) {
+        putWhileSpaceIsFreed(s3, TURNOVER_LENGTH);
+      }
+      pack(store);
+    }
+    return replaced;
+  }
+
+  /** Packs all objects, and waits until the garbage takes less than a tenth of the used space. */
+  private void pack(TestStore store) throws Exception {
+    Await.await(TIMEOUT, () -> store.reencode("STANDARD").get("failedVersions").asInt() == 0);
+    Waiting.awaitAsserted(TIMEOUT, () -> assertThat(garbageShare(store)).isLessThan(0.1));
+  }
+
+  private double garbageShare(TestStore store) throws IOException {
+    return 1
+        - objects.bytes()
+            * 8.0
+            / 6
+            / store.pages().json("/status").required("usedBytes").asDouble();
+  }
+
+  private Plan plan(String config) throws Exception {
+    // A disk of 32 MiB keeps 1 MiB for compaction, which is negligible on a real drive.
+    var drives =
+        new Installation(
+            1,
+            1,
+            8,
+            31 << 20,
+            DeviceClass.HDD,
+            1e9,
+            objects.bytes() / TURNOVER_LENGTH,
+            OptionalLong.of(objects.bytes()),
+            1,
+            0,
+            1);
+    return new Plan(
+        drives, ConfigFile.read(Files.writeString(folder.resolve("plan.yaml"), config)));
+  }
+
+  private void wipe(int disk) throws IOException {
+    Folders.delete(folder.resolve("disk-" + disk + "/containers"));
+    Folders.delete(folder.resolve("disk-" + disk + "/index"));
+    Files.createDirectory(folder.resolve("disk-" + disk + "/containers"));
   }
 
   /** Uploads until the first refusal, and returns the stored bytes. */
