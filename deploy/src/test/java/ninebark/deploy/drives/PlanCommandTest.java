@@ -8,6 +8,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,6 +19,7 @@ import ninebark.deploy.admin.sizing.PlanCommand;
 import ninebark.deploy.admin.sizing.PlanText;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.minio.MinioVariables;
 import ninebark.storagenode.file.DeviceClass;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -278,5 +280,16 @@ class PlanCommandTest {
     assertThat(run(four + " --parity 2")).endsWith("Everything fits. exit 0");
     assertThat(run(four + " --parity 4")).contains("these drives allow at most 3");
     assertThat(run(four + " --parity 0")).contains("found 0, expected 1 to 8");
+  }
+
+  @Test
+  void a_plan_takes_the_parity_of_minio_and_none_of_its_other_variables() throws Exception {
+    var environment =
+        Map.of(
+            "MINIO_STORAGE_CLASS_STANDARD", "EC:2", "MINIO_AUDIT_WEBHOOK_ENDPOINT", "http://audit");
+
+    assertThat(
+            MinioVariables.withParities(NinebarkConfig.DEFAULT, environment).durability().parity())
+        .isEqualTo(Map.of("STANDARD", 2));
   }
 }

@@ -16,6 +16,7 @@ import ninebark.bench.units.ByteSizeConverter;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.ParityOption;
+import ninebark.deploy.setup.minio.MinioVariables;
 import ninebark.storagenode.ShortBody;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.DeviceClass;
@@ -179,7 +180,9 @@ public final class PlanCommand implements Callable<Integer> {
         IntStream.range(0, store.driveCount())
             .mapToObj(drive -> driveSizes.get(drive % driveSizes.size()).bytes())
             .toList();
-    var plan = new Plan(store, sizes, parity.applyTo(settings));
+    var plan =
+        new Plan(
+            store, sizes, parity.applyTo(MinioVariables.withParities(settings, System.getenv())));
     var out = spec.commandLine().getOut();
     if (Stream.of(objects, data, uploads, uploadSize, downloads, deletions)
         .allMatch(Optional::isEmpty)) {

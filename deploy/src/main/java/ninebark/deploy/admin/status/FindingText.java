@@ -269,7 +269,7 @@ enum FindingText {
       "wait: it is re-encoded automatically"),
   EARLIER_CODES_SUFFICE(
       Level.OK,
-      "{12 GiB of data} is being re-encoded from {RS(7,5)}, because the machines have changed",
+      "{12 GiB of data} is being re-encoded from {RS(7,5)}, because the codes have changed",
       "no action is needed; this data also survives the loss of a machine in the meantime"),
   MACHINE_OFFLINE(
       Level.WARNING,

@@ -46,6 +46,7 @@ public record MinioVariables(
   private static final String OPTIONS = "MINIO_OPTS";
   private static final String KMS_KEY = "MINIO_KMS_SECRET_KEY";
   private static final String BUCKETS = "MINIO_DEFAULT_BUCKETS";
+  private static final String STORAGE_CLASS = "MINIO_STORAGE_CLASS_";
   private static final String WEBHOOK = "MINIO_NOTIFY_WEBHOOK_";
   private static final Path SECRETS = Path.of("/run/secrets");
   private static final String ON = "on|true|1|yes|enabled?";
@@ -316,12 +317,20 @@ public record MinioVariables(
         List.copyOf(warnings));
   }
 
+  /** Returns the configuration with the parities of the environment, and ignores all else in it. */
+  public static NinebarkConfig withParities(NinebarkConfig config, Map<String, String> environment)
+      throws ConfigException {
+    var parities = new HashMap<>(environment);
+    parities.keySet().removeIf(name -> !name.startsWith(STORAGE_CLASS));
+    return ConfigFile.override(config, read(parities).settings, SOURCE);
+  }
+
   private static List<String> words(String text) {
     return text == null || text.isBlank() ? List.of() : List.of(text.strip().split("\\s+"));
   }
 
   private static Effect effect(String name, String value) {
-    if (name.startsWith("MINIO_STORAGE_CLASS_") && value.equals("EC:0")) {
+    if (name.startsWith(STORAGE_CLASS) && value.equals("EC:0")) {
       return new Effect.Ignored("all data has parity, even on a single drive");
     }
     var effect = ROWS.stream().filter(each -> each.matches(name)).findFirst().orElseThrow().effect;

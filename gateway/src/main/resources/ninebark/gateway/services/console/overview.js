@@ -134,7 +134,7 @@ function Durability({status, live}) {
             <${To} page="cluster">${one.tolerance.usualRedundancy > 0 ? `${one.tolerance.remainingRedundancy} of ${one.tolerance.usualRedundancy}` : 'none'}<//><//>`
         : one.refusal},
       {name: 'nines', number: true, of: one => tenths(nines.get(one.names[0])?.nines)},
-      {name: 'nines when full', number: true, of: one => tenths(nines.get(one.names[0])?.ninesWhenFull)},
+      {name: 'when healthy and full', number: true, of: one => tenths(nines.get(one.names[0])?.ninesWhenFull)},
     ]} />
     ${standard?.ninesWithAzLoss !== undefined && html`<p>These nines count failing drives. If availability zones can be destroyed too, STANDARD has <strong>${tenths(standard.ninesWithAzLoss)}</strong>. ${standard.adviceForAzLoss && sentence(standard.adviceForAzLoss)}</p>`}
     ${live.data?.remoteClasses.map(name => html`<p>${name} is a remote tier. It keeps one copy at its provider, so Ninebark calculates no nines for it.</p>`)}
