@@ -60,6 +60,7 @@ class PowerCutIT {
       "which mkfs.ext4 mkfs.xfs xfs_io && test -w /dev/loop-control";
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int LIVE_COUNT = 40;
+  private static final String PROBE = "drive/probe";
 
   @TempDir Path folder;
 
@@ -143,6 +144,7 @@ class PowerCutIT {
 
   private void cutDuringTurnover(Store store, int cut) throws Exception {
     int enough = Math.max(LIVE_COUNT, nextNumber.get()) + 10 + random.nextInt(20);
+    Files.writeString(folder.resolve(PROBE), "on");
     var client = new FutureTask<>(() -> replaceUntilFailure(store));
     Thread.ofPlatform().daemon().start(client);
     Waiting.await(
@@ -163,15 +165,23 @@ class PowerCutIT {
         uncertain = OptionalInt.of(number);
         if (deletes) {
           store.delete(number);
-          deleted.add(number);
         } else {
           store.put(number);
-          live.add(number);
         }
+        requirePower();
+        (deletes ? deleted : live).add(number);
       }
     } catch (IOException | SdkException failure) {
       return failure;
     }
+  }
+
+  /**
+   * Throws once the file system is shut down. A machine without power acknowledges nothing, but
+   * ext4 may report success for a sync that the shutdown has interrupted.
+   */
+  private void requirePower() throws IOException {
+    var _ = Files.readString(folder.resolve(PROBE));
   }
 
   private void check(Store store) throws Exception {
