@@ -69,7 +69,7 @@ class AgedServerIT {
           .isEqualTo(1 << 20);
       long allContainers = (long) disks.size() * containerCount;
       assertThat(store.metric("ninebark_disk_used_bytes"))
-          .isGreaterThan((double) allContainers * AgedDisks.CONTAINER_BYTES);
+          .isGreaterThan((double) allContainers * AgedDisks.LIVE_BYTES);
       long addedBytes = store.liveHeapBytes() - emptyHeapBytes;
       System.out.println(allContainers + " containers add " + addedBytes + " bytes to the heap");
       // The allowance covers what differs between two starts, such as the number of buffers.

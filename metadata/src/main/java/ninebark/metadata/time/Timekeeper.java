@@ -102,7 +102,6 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
 
   Duration runOnce() {
     if (peers.isPresent()) {
-
       loop.dueIn(RESTING_INTERVAL);
     }
     try {
