@@ -65,7 +65,8 @@ class AdminServerTest {
                 Index.class.getClassLoader(),
                 new Class<?>[] {Index.class},
                 (_, method, arguments) -> {
-                  if (INDEX_IS_DOWN.get()) {
+                  if (INDEX_IS_DOWN.get()
+                      && List.of(method.getExceptionTypes()).contains(IOException.class)) {
                     throw new IOException("the index has no majority");
                   }
                   return method.invoke(store.index, arguments);
