@@ -4,6 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.File;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.MethodTransform;
+import java.lang.reflect.AccessFlag;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,6 +95,7 @@ class FailingFilesTest {
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
             JvmOptions.ECONOMICAL,
+            "--patch-module=java.base=" + patchFileChannel(),
             "-Xmx2g",
             "-XX:MaxDirectMemorySize=4g"));
     Stream.of("ninebark.seed", "ninebark.phases")
@@ -121,5 +128,24 @@ class FailingFilesTest {
         new ProcessBuilder("gcc", "-O1", "-shared", "-fPIC", "-o", library.toString(), source),
         Duration.ofMinutes(3));
     return library;
+  }
+
+  /**
+   * The library takes a file for leaked if a cleaner closes it. But a channel can be collected in
+   * the middle of its own {@code close}, so the sweep runs with a channel that locks itself
+   * meanwhile.
+   */
+  private Path patchFileChannel() throws Exception {
+    var name = "sun/nio/ch/FileChannelImpl.class";
+    var original = ClassFile.of().parse(Path.of(URI.create("jrt:/java.base/" + name)));
+    var locking =
+        ClassTransform.transformingMethods(
+            method -> method.methodName().equalsString("implCloseChannel"),
+            MethodTransform.endHandler(
+                method -> method.withFlags(AccessFlag.PROTECTED, AccessFlag.SYNCHRONIZED)));
+    var module = folder.resolve("java.base");
+    Files.createDirectories(module.resolve(name).getParent());
+    Files.write(module.resolve(name), ClassFile.of().transformClass(original, locking));
+    return module;
   }
 }
