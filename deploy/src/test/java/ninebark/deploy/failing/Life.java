@@ -87,6 +87,12 @@ final class Life {
     Journal.note("begins " + fault);
     files.arm(site.root, fault);
     runPhase();
+    if (fault.layout() == Layout.MEMBER
+        && fault.phase() != Phase.STOP
+        && fault.kind().matches("sync:.*/committed")) {
+      // A member syncs this file in the background, which a quick phase would not see.
+      Waiting.await(Site.TIMEOUT, files::hasFailed);
+    }
     var outcome = new Outcome(fault, files.kinds(), files.hasFailed());
     if (outcome.hasFailed) {
       checkDuringFault();
