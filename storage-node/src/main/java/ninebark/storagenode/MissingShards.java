@@ -60,7 +60,7 @@ public record MissingShards(
   }
 
   /**
-   * Returns the sets of shards that one stripe may lack, if some positions cannot be read. The sum
+   * Returns the sets of shards that any stripe may lack, if some positions cannot be read. The sum
    * of several gaps ends at the number of parity shards: it forbids any further loss, but it is no
    * evidence that a stripe is unreadable.
    */

@@ -26,7 +26,7 @@ import ninebark.metadata.Query;
  * therefore keeps the garbage for its usual grace time, and no longer.
  *
  * <p>Threads: one. Invariant: what a round has released stays unused for ever, so a former leader
- * that still acts on it does no harm.
+ * can safely erase that garbage later.
  */
 public final class GarbageSurvey {
   private final Index index;
