@@ -6,10 +6,17 @@
 
   <groupId>ninebark</groupId>
   <artifactId>ninebark</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>Ninebark</name>
   <description>A self-hosted, S3-compatible, erasure-coded distributed object store</description>
+
+  <licenses>
+    <license>
+      <name>Apache-2.0</name>
+      <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
+    </license>
+  </licenses>
 
   <!-- The ladder of ARCHITECTURE.md, lowest floor first. -->
   <modules>
@@ -58,6 +65,8 @@
     <rabbitmq.version>5.38.0</rabbitmq.version>
     <paho.version>1.2.5</paho.version>
     <jedis.version>8.0.2</jedis.version>
+    <angus-mail.version>2.0.5</angus-mail.version>
+    <subethasmtp.version>7.2.2</subethasmtp.version>
     <nimbus.version>10.11.1</nimbus.version>
     <unboundid.version>7.0.7</unboundid.version>
     <hash4j.version>0.31.0</hash4j.version>
@@ -298,6 +307,16 @@
             <artifactId>bcprov-lts8on</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.angus</groupId>
+        <artifactId>angus-mail</artifactId>
+        <version>${angus-mail.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.davidmoten</groupId>
+        <artifactId>subethasmtp</artifactId>
+        <version>${subethasmtp.version}</version>
       </dependency>
       <!-- It uses Java's own sockets unless Netty is configured. -->
       <dependency>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>ninebark</groupId>
     <artifactId>ninebark</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
+    <version>0.4.0</version>
   </parent>
   <artifactId>ninebark-storage-node</artifactId>
 
@@ -77,6 +77,7 @@
                 <include>ninebark/storagenode/shard/Simulated*</include>
                 <include>ninebark/storagenode/shard/AgedDisks*</include>
                 <include>ninebark/storagenode/stripe/ComputedStripes*</include>
+                <include>ninebark/storagenode/wire/CutLink*</include>
               </includes>
             </configuration>
           </execution>

@@ -3,83 +3,86 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
- * The table of one release on the page of the release tests. It is the only record of their
- * progress, so a run can also be resumed in another clone. Rows and text that a person has added
- * stay as they are.
+ * The page of the release tests. It is the only record of their progress, so a run can also be
+ * resumed in another clone. The whole page is written each time, and keeps only the results that
+ * belong to this version and to the steps as they are planned now. Threads: safe.
  */
-record ReleaseTable(Path page, String version) {
+final class ReleaseTable {
   static final String PASSED = "passed";
 
-  private static final String HEADING = "## Release ";
-  private static final int RESULT_COLUMN = 4;
+  private static final Path PAGE = Path.of("deploy/docs/reference/RELEASE-TESTS.md");
+  private static final String NOT_RUN = "– | – | not run |";
+  private static final String INTRODUCTION =
+      """
+      # Release tests
 
-  /** Adds the table above those of earlier releases, and a row for each test that has none. */
-  void prepare(List<String> tests) throws IOException {
-    var lines = new ArrayList<>(Files.readAllLines(page));
-    if (!lines.contains(HEADING + version)) {
-      lines.addAll(
-          find(lines, HEADING, 0),
-          List.of(
-              HEADING + version,
-              "",
-              "| test | commit | duration | result |",
-              "|---|---|---|---|",
-              ""));
+      <!-- written by: .ci/run --release -->
+
+      Every change to Ninebark passes [the same tests](../../../CONTRIBUTING.md#test). Some faults \
+      appear only after hours of load, in a package or during an upgrade, so the longer tests below \
+      run [before each release](../../../CONTRIBUTING.md#release).
+      After a bug fix, only the steps that it affects are repeated, so each row names its commit.
+
+      All steps run on one machine, and clusters consist of processes on it. So the results say \
+      nothing about speed, or about real networks and hard disks.
+
+      """;
+
+  private final String heading;
+
+  /** The cells for the commit, the duration and the result of each step. */
+  private final Map<ReleaseStep, String> results = new LinkedHashMap<>();
+
+  ReleaseTable(String version, List<ReleaseStep> plan) throws IOException {
+    heading = "## Version " + version;
+    var lines = Files.exists(PAGE) ? Files.readAllLines(PAGE) : List.<String>of();
+    for (var step : plan) {
+      results.put(
+          step,
+          lines.stream()
+              .filter(line -> lines.contains(heading) && line.startsWith(firstCells(step)))
+              .map(line -> line.substring(firstCells(step).length()))
+              .findFirst()
+              .orElse(NOT_RUN));
     }
-    var rows = rows(lines);
-    for (var test : tests) {
-      if (find(rows, firstCell(test), 0) == rows.size()) {
-        rows.add(firstCell(test) + " – | – | not run |");
-      }
-    }
-    write(lines);
   }
 
-  boolean hasPassed(String test) throws IOException {
-    var rows = rows(Files.readAllLines(page));
-    var row = rows.get(find(rows, firstCell(test), 0));
-    return row.split("\\|")[RESULT_COLUMN].strip().startsWith(PASSED);
+  synchronized void forget(List<ReleaseStep> steps) throws IOException {
+    steps.forEach(step -> results.put(step, NOT_RUN));
+    write();
   }
 
-  void record(String test, String commit, Duration duration, String result) throws IOException {
-    var lines = new ArrayList<>(Files.readAllLines(page));
-    var rows = rows(lines);
+  synchronized boolean hasPassed(ReleaseStep step) {
+    return results.get(step).contains(" min | " + PASSED);
+  }
+
+  synchronized void record(ReleaseStep step, String commit, Duration duration, String result)
+      throws IOException {
     long minutes = Math.max(1, duration.plusSeconds(30).toMinutes());
-    rows.set(
-        find(rows, firstCell(test), 0),
-        "%s %s | %d min | %s |".formatted(firstCell(test), commit, minutes, result));
-    write(lines);
+    results.put(step, "%s | %d min | %s |".formatted(commit, minutes, result));
+    write();
   }
 
-  private static String firstCell(String test) {
-    return "| " + test + " |";
+  synchronized String summary() {
+    long passedCount = results.keySet().stream().filter(this::hasPassed).count();
+    return "%d of %d steps have passed.".formatted(passedCount, results.size());
   }
 
-  /** Returns a view of the lines of this release's table. */
-  private List<String> rows(List<String> lines) {
-    int first = find(lines, "|", lines.indexOf(HEADING + version));
-    int end = first;
-    while (end < lines.size() && lines.get(end).startsWith("|")) {
-      end++;
-    }
-    return lines.subList(first, end);
+  /** Includes the command, so that a step runs again when its command has changed. */
+  private static String firstCells(ReleaseStep step) {
+    return "| %s | %s, `%s` | ".formatted(step.name(), step.subject(), step.command());
   }
 
-  /** Returns the position of the next line with a prefix, or the end of the list. */
-  private static int find(List<String> lines, String prefix, int from) {
-    int at = from;
-    while (at < lines.size() && !lines.get(at).startsWith(prefix)) {
-      at++;
-    }
-    return at;
-  }
-
-  private void write(List<String> lines) throws IOException {
-    var next = Files.write(page.resolveSibling(page.getFileName() + ".new"), lines);
-    Files.move(next, page, StandardCopyOption.ATOMIC_MOVE);
+  private void write() throws IOException {
+    var text = new StringBuilder(INTRODUCTION + heading + "\n\n" + summary() + "\n\n");
+    text.append("| step | test | commit | duration | result |\n|---|---|---|---|---|\n");
+    results.forEach((step, cells) -> text.append(firstCells(step)).append(cells).append('\n'));
+    var next = Files.writeString(PAGE.resolveSibling(PAGE.getFileName() + ".new"), text);
+    Files.move(next, PAGE, StandardCopyOption.ATOMIC_MOVE);
   }
 }

@@ -14,6 +14,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 
 /**
  * A process that runs {@link ClassRunner} for one module, as the queue sees it. It is reused for
@@ -32,25 +33,6 @@ final class TestJvm implements AutoCloseable {
 
   /** Most classes end before the optimizing compiler has paid for itself. */
   private static final List<String> QUICK_COMPILER = List.of("-XX:TieredStopAtLevel=1");
-
-  /**
-   * Optimizes only the very hottest code. That includes digests and ciphers, which are several
-   * times slower without the optimizing compiler, and through which the tests of deploy send
-   * gigabytes. AES-GCM uses the processor's instructions only once it is optimized, and a method
-   * that encrypts a whole TLS record is called too rarely for these thresholds, so it has lower
-   * ones.
-   */
-  private static final List<String> LATE_OPTIMIZER =
-      List.of(
-          "-XX:Tier4InvocationThreshold=150000",
-          "-XX:Tier4MinInvocationThreshold=20000",
-          "-XX:Tier4CompileThreshold=200000",
-          "-XX:Tier4BackEdgeThreshold=400000",
-          "-XX:+UnlockDiagnosticVMOptions",
-          "-XX:-C1ProfileBranches",
-          "-XX:-C1ProfileCheckcasts",
-          "-XX:CompileCommand=quiet",
-          "-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.01");
 
   private static final Path JAVA_PROGRAMS = Path.of(System.getProperty("java.home"), "bin");
   private static final AtomicInteger STARTED_COUNT = new AtomicInteger();
@@ -79,7 +61,7 @@ final class TestJvm implements AutoCloseable {
     var command = new ArrayList<>(List.of(JAVA_PROGRAMS.resolve("java").toString()));
     command.addAll(FLAGS);
     command.add("@" + root.resolve(".ci/jvm-options"));
-    command.addAll(compilerFlags(kind, isGate));
+    command.addAll(compilerFlags(root, kind, isGate));
     if (kind.hasSplitIndex()) {
       command.add("-Dninebark.store=split");
     }
@@ -102,11 +84,14 @@ final class TestJvm implements AutoCloseable {
     Thread.ofVirtual().start(() -> signalEnd(reader));
   }
 
-  private static List<String> compilerFlags(Job.Jvm kind, boolean isGate) {
+  private static List<String> compilerFlags(Path root, Job.Jvm kind, boolean isGate) {
     return switch (kind.module()) {
       // The Vector API is only usable with the optimizing compiler.
       case "erasure", "bench" -> List.of();
-      case "deploy" -> isGate && !kind.hasSplitIndex() ? LATE_OPTIMIZER : QUICK_COMPILER;
+      case "deploy" ->
+          isGate && !kind.hasSplitIndex()
+              ? List.of("@" + root.resolve(".ci/compiler-options"))
+              : QUICK_COMPILER;
       default -> QUICK_COMPILER;
     };
   }
@@ -155,10 +140,11 @@ final class TestJvm implements AutoCloseable {
     var signal =
         signals.poll(timeLimit.map(Duration::toSeconds).orElse(Long.MAX_VALUE), TimeUnit.SECONDS);
     if (signal == null) {
-      logThreads();
+      var threads = dumpThreads();
+      log.print(threads);
       return Outcome.failed(
-          "the class was stopped after %d s; its log shows all threads"
-              .formatted(timeLimit.orElseThrow().toSeconds()));
+          "the class was stopped after %d s at %s; its log shows all threads"
+              .formatted(timeLimit.orElseThrow().toSeconds(), placesOfTest(threads, job)));
     }
     return switch (signal) {
       case PROCESS_ENDED ->
@@ -175,7 +161,7 @@ final class TestJvm implements AutoCloseable {
   }
 
   /** Uses jcmd's dump to a file, because no other dump includes virtual threads. */
-  private void logThreads() throws IOException, InterruptedException {
+  private String dumpThreads() throws IOException, InterruptedException {
     var jcmd =
         new ProcessBuilder(
                 JAVA_PROGRAMS.resolve("jcmd").toString(),
@@ -186,10 +172,19 @@ final class TestJvm implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start();
-    if (jcmd.waitFor(1, TimeUnit.MINUTES) && jcmd.exitValue() == 0) {
-      log.writeBytes(Files.readAllBytes(outcomeFile));
-    }
+    boolean isWritten = jcmd.waitFor(1, TimeUnit.MINUTES) && jcmd.exitValue() == 0;
     jcmd.destroyForcibly();
+    return isWritten ? new String(Files.readAllBytes(outcomeFile), UTF_8) : "";
+  }
+
+  /** Returns the lines of the test class in a dump, because a CI may keep only the summary. */
+  private static List<String> placesOfTest(String threads, Job job) {
+    return Pattern.compile("at " + Pattern.quote(job.className()) + "[.$].*\\((.+)\\)")
+        .matcher(threads)
+        .results()
+        .map(frame -> frame.group(1))
+        .distinct()
+        .toList();
   }
 
   /**

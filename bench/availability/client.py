@@ -84,7 +84,7 @@ class Load:
 
     def __init__(self, store):
         self.store = store
-        self.requests, self.checks, self.lag, self.ended = [], [], 0, False
+        self.requests, self.checks, self.lag, self.ended, self.is_light = [], [], 0, False, False
         self.thread = spawn(self.run)
 
     def run(self):
@@ -94,6 +94,8 @@ class Load:
             time.sleep(max(0, due - now()))
             if self.ended:
                 return
+            if self.is_light and tick // 30 % 3 != tick % 3:  # The machines take turns, for a second each.
+                continue
             self.lag = max(self.lag, now() - due)
             self.requests.append({"at": now(), "machine": machine, "kind": SECOND[(tick // 3 + 3 * machine) % 10]})
             spawn(self.send, self.requests[-1])

@@ -141,3 +141,6 @@ FAULTS = {  # s is the store, v the victim, and f a follower that is not the vic
 }
 # With these faults, the clients of all three machines count.
 ALL_HEALTHY = ("none", "cut", "delay2", "delay25", "overload")
+# The owner must hear nothing of the first, and must be told of the second. The store may absorb the other faults without a finding.
+NO_ALERT = ("none", "restart", "delay2", "delay25")
+NEEDS_ALERT = ("kill", "power-off", "pause", "cut", "deaf", "firewall", "dns", "hung-drive", "hung-drives", "hung-index", "full-index")

@@ -46,7 +46,7 @@ def spawn(function, *arguments):
     return thread
 
 
-def until(condition, seconds, required=None):
+def until(condition, seconds, required=None, pause=0.3):
     """Returns the seconds until the condition held, or None."""
     began = now()
     while not condition():
@@ -54,7 +54,7 @@ def until(condition, seconds, required=None):
             if required:
                 raise RuntimeError(f"timed out after {seconds} s while waiting for {required}")
             return None
-        time.sleep(0.3)
+        time.sleep(pause)
     return now() - began
 
 

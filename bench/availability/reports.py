@@ -6,7 +6,7 @@ import re
 import sys
 
 from client import KINDS, LATE, is_bad
-from faults import ALL_HEALTHY, FAULTS
+from faults import ALL_HEALTHY, FAULTS, NEEDS_ALERT, NO_ALERT
 from machines import MACHINES
 
 BEGIN = "<!-- written by: bench/availability/run --publish -->"
@@ -66,7 +66,9 @@ def report(run):
     if "unread" in run:
         print(f"  without the victim, {len(run['unread'])} of {run['stored']} acknowledged objects of 1 MiB are unreadable (machine, second, answer): {run['unread']}")
     print(f"  healed: normal {seconds_text(run['normal'])}, redundant {seconds_text(run['whole'])}; slowest writes read back {dict(run['read_back'])}; exit codes {run['ended']}")
-    print(f"  aim: {outcome(run)}")
+    print(f"  aim: {outcome(run)}; alerts and all-clears: {alerts(run)}")
+    for message in run.get("alerts", ()):
+        print(f"  message at {message['at']:.0f} s: {message['title']}")
     for number, line in enumerate(run.get("status", "").splitlines()):
         if number == 0 or re.match(r"(CRITICAL|WARNING) |NOTE +any one", line):
             print(f"  status of m{run['asked']} at {run['status_at']:.0f} s: {line[:190]}")
@@ -90,8 +92,26 @@ def outcome(run):
         late = sum(r["at"] > GRACE and r["took"] > LATE for r in counted(run))
         misses["requests failed"] = any(r["status"] != "200" for r in counted(run))
         misses[f"{late} late after {GRACE} s"] = late
+    return verdict(misses)
+
+
+def verdict(misses):
     reasons = [reason for reason, applies in misses.items() if applies]
     return "**missed**: " + ", ".join(reasons) if reasons else "met"
+
+
+def alerts(run):
+    """Counts the alerts and the all-clears of a run, and says if they meet the aim that bench/README.md states."""
+    if "alerts" not in run:
+        return "not counted"
+    fault = re.match(r"[\w-]+", run["name"])[0]
+    cleared = sum(message["type"] == "resolved" for message in run["alerts"])
+    raised = len(run["alerts"]) - cleared
+    allowed = (0,) if fault in NO_ALERT else (1,) if fault in NEEDS_ALERT else (0, 1)
+    misses = {"wrong number": raised not in allowed or cleared != raised,
+              "cleared too early": any(message["type"] == "resolved" and message["at"] < run["held"] for message in run["alerts"]),
+              "falsely critical": fault == "cut" and any(message["level"] == "critical" for message in run["alerts"])}
+    return f"{raised}, {cleared}: {verdict(misses)}"
 
 
 def cell(run):
@@ -114,7 +134,16 @@ def saved_runs(folder, store):
     return runs
 
 
-def table(folder):
+def published(page):
+    """Returns the lines of the published table, and the cells of MinIO and Garage by their fault."""
+    lines = page.read_text().split(BEGIN)[1].split(END)[0].splitlines()
+    rows = [[part.strip("` ") for part in line.split("|")[1:-1]] for line in lines if line.startswith("| `")]
+    return lines, {row[0].removesuffix("+rest"): row[-2:] for row in rows}
+
+
+def table(folder, page):
+    """Another store keeps its published column unless it was measured again. It has no state of rest, so its plain runs stand for those too."""
+    old_lines, old_cells = published(page)
     own, minio, garage = (saved_runs(folder, store) for store in ("ninebark", "minio", "garage"))
     if not own:
         sys.exit(f"found no results in {folder}/ninebark/results; run some scenarios first")
@@ -123,11 +152,14 @@ def table(folder):
         if runs:
             settings, loads = (sorted({run[field] for run in runs.values()}) for field in ("setting", "load_average"))
             lines.append(f"{name} was measured {' and '.join(settings)}, at load averages of {loads[0]:.0f} to {loads[-1]:.0f}.")
-    lines += ["", "| fault | victim | Ninebark | aim | MinIO | Garage |", "|---|---|---|---|---|---|"]
+        else:
+            lines += [line for line in old_lines if line.startswith(f"{name} was measured")]
+    lines += ["", "| fault | victim | Ninebark | aim | alerts, all-clears | MinIO | Garage |", "|---|---|---|---|---|---|---|"]
     for fault, variant in sorted(own, key=lambda key: (list(FAULTS).index(key[0].split("+")[0]), key)):
-        run = own[fault, variant]
-        lines.append(f"| `{fault}` | {variant} | {cell(run)} | {outcome(run)} | {cell(minio.get((fault, '')))} | {cell(garage.get((fault, '')))} |")
-    missing = [f"`{fault}`" for fault in FAULTS if all(fault != measured for measured, _ in own)]
+        run, plain = own[fault, variant], fault.removesuffix("+rest")
+        others = [cell(runs.get((fault, "")) or runs.get((plain, ""))) if runs else old for runs, old in zip((minio, garage), old_cells.get(plain, [cell(None)] * 2))]
+        lines.append(f"| `{fault}` | {variant} | {cell(run)} | {outcome(run)} | {alerts(run)} | {' | '.join(others)} |")
+    missing = [f"`{fault}`" for fault in FAULTS if all(fault != measured.split("+")[0] for measured, _ in own)]
     if missing:
         lines += ["", f"These faults were not run: {', '.join(missing)}."]
     return "\n".join(lines)

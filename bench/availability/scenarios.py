@@ -6,6 +6,7 @@ import re
 import signal
 import time
 
+import inbox
 from client import CALM, Load, request
 from faults import ALL_HEALTHY, FAULTS
 from machines import MACHINES, now, spawn, until
@@ -13,6 +14,8 @@ from reports import report
 from stores import Ninebark
 
 REST_LIMIT = 600
+RETURN_TIME = 32  # seconds after which Ninebark no longer excuses a machine that has returned from a planned stop
+WARM_UP = "none@15"
 SCENARIO = re.compile(r"([\w-]+)(\+kill|\+rest)?(?::(leader|follower))?(?:@(\d+))?")
 
 
@@ -46,6 +49,7 @@ def scenario(store, name):
     options = store.options
     fault, variant, role, seconds = SCENARIO.fullmatch(name).groups()
     dies, rests = variant == "+kill", variant == "+rest"
+    counts_alerts = isinstance(store, Ninebark) and not options.hurry and name != WARM_UP
     if roles(store)[role == "follower"] != store.last_victim:
         until(store.is_whole, CALM if options.hurry and not dies else options.settle)
     seconds, was_whole, load = int(seconds or options.seconds), store.is_whole(), Load(store)
@@ -70,6 +74,10 @@ def scenario(store, name):
         spawn(lambda: run.update(later_leader=store.leader()))
         time.sleep(min(seconds, 3))
         run.update(load_average=os.getloadavg()[0], seconds=now() - began)
+        if counts_alerts and not dies:
+            load.is_light = fault != "overload"
+            time.sleep(max(0, options.hold - run["seconds"]))
+        run["held"] = now() - began
         if dies:
             store.stop(victim, signal.SIGKILL)
     if dies:
@@ -79,7 +87,7 @@ def scenario(store, name):
         run.update(stored=len(stored), unread=[(r["machine"], round(r["at"] + r["took"] - began), request(other, "get1m", r["key"], 5)[0]) for r in unread])
     healed = now()
     run["ended"] = revive(store)
-    waiting = spawn(lambda: run.update(whole=until(store.is_whole, 0 if options.hurry else options.settle)))
+    waiting = spawn(lambda: run.update(whole=until(store.is_whole, 0 if options.hurry else options.settle, pause=1)))
     run.update(normal=load.calm(healed, options.settle))
     load.end()
     waiting.join()
@@ -88,6 +96,12 @@ def scenario(store, name):
         run["excluded"] = excluded - excluded_before
     written = sorted((r for r in load.requests if r["kind"].startswith("put") and r["status"] == "200"), key=lambda r: -r["took"])[:20]
     run["read_back"] = collections.Counter(request(r["machine"] % 3 + 1, "get" + r["kind"][3:], r["key"], 3)[0] for r in written)
+    if counts_alerts:
+        if inbox.is_clear():
+            time.sleep(max(0, healed + (run["whole"] or 0) + RETURN_TIME - now()) if fault == "restart" else CALM)
+        until(inbox.is_clear, options.settle)
+        # A message that comes even later counts against the next fault.
+        run["alerts"] = [{**message, "at": message["at"] - began} for message in inbox.take()]
     run.update(lag=load.lag, **{part: [{**r, "at": r["at"] - began} for r in getattr(load, part)] for part in ("requests", "checks")})
     (store.results / f"{time.strftime('%H%M%S')}-{name.replace(':', '-')}.json").write_text(json.dumps(run))
     report(run)

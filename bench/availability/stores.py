@@ -1,11 +1,11 @@
 """Forms, starts and queries a cluster of Ninebark, MinIO or Garage."""
 import json
-import os
 import pathlib
 import re
 import subprocess
 import time
 
+import inbox
 from client import BUCKET, KEY, SECRET, TIMEOUT, fetch
 from machines import DATA_DRIVES, MACHINES, drive, inner, on, sh, spawn, until
 
@@ -73,16 +73,10 @@ class Ninebark(Store):
 
     def server(self, machine):
         config = {"data": str(drive(machine, "index")), "disks": [str(drive(machine, name)) for name in DATA_DRIVES],
-                  "listen": "0.0.0.0:9000", "admin": "0.0.0.0:9001", "stripes": {"cache": {"memory-bytes": 0}}}
+                  "listen": "0.0.0.0:9000", "admin": "0.0.0.0:9001", "stripes": {"cache": {"memory-bytes": 0}},
+                  "alerts": {"bench": {"kind": "webhook", "url": inbox.url(machine)}}}
         pathlib.Path(f"m{machine}.yaml").write_text(json.dumps(config))
-        command = self.command(f"server --config m{machine}.yaml")
-        if os.cpu_count() >= 6 or "NINEBARK_JAVA_OPTS" in os.environ:
-            return command
-        # The optimizing compilers of three JVMs would fill a small machine for minutes, so they get only the loops over bytes.
-        pathlib.Path("compiler.json").write_text(json.dumps([{"match": ["ninebark/erasure/*.*", "sun/security/provider/*.*"], "c2": {"Exclude": False}},
-                                                        {"match": "*.*", "c2": {"Exclude": True}}]))
-        return ("env NINEBARK_JAVA_OPTS='-XX:+UnlockDiagnosticVMOptions -XX:CompilerDirectivesFile=compiler.json -XX:-DisplayVMOutput"
-                f" -XX:Tier4InvocationThreshold=1000 -XX:Tier4MinInvocationThreshold=200 -XX:Tier4CompileThreshold=4000' {command}")
+        return self.command(f"server --config m{machine}.yaml")
 
     def form(self):
         for m in MACHINES:
@@ -91,6 +85,10 @@ class Ninebark(Store):
             until(lambda: self.processes[m].poll() is not None or self.health(m) == self.health(1) == "200", 180, f"machine {m}")
             if self.processes[m].poll() is not None:
                 raise RuntimeError(f"machine {m} has ended: see {self.results}")
+
+    def copy_root_key(self):
+        """Without such a copy, the store sends an alert after an hour."""
+        sh(f"rm -f copy.key && {on(1)} {self.command('keys root backup copy.key')} --data={drive(1, 'index')}")
 
     def is_whole(self):
         return all(fetch(m, 9001, "GET", "/health/redundant", timeout=HEALTH_TIMEOUT)[0] == "200" for m in MACHINES) and super().is_whole()

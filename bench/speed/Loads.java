@@ -1,6 +1,7 @@
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import ninebark.bench.load.BenchS3;
 import picocli.CommandLine;
 
@@ -10,12 +11,15 @@ import picocli.CommandLine;
  */
 final class Loads {
   void main() {
+    var answers = System.out;
     for (var line = IO.readln(); line != null; line = IO.readln()) {
       var output = new ByteArrayOutputStream();
-      var load =
-          new BenchS3(System.getenv(), new PrintStream(output, true, StandardCharsets.UTF_8));
+      System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
+      System.setErr(System.out);
+      var load = new BenchS3(_ -> List.of(), System.getenv());
       int code = new CommandLine(load).execute(line.split(" "));
-      IO.println("exit " + code + " " + output.toString(StandardCharsets.UTF_8).replace('\n', ' '));
+      answers.println(
+          "exit " + code + " " + output.toString(StandardCharsets.UTF_8).replace('\n', ' '));
     }
   }
 }

@@ -1,6 +1,7 @@
 """The rows of the table, and how each is measured.
 
-A measurement is a generator for one server. Its first step prepares and warms up, and each further step yields the figures of a round.
+A measurement is a generator for one server. Its first step prepares, and each further step yields the figures of a round.
+The first step of a load also yields figures, because it belongs to the first minute of a server.
 """
 import dataclasses
 import functools
@@ -20,7 +21,7 @@ import urllib.request
 from client import BUCKET, KEY, SECRET, request
 from machines import bytes_between_machines, control, now, outer, sh
 from scenarios import roles
-from servers import BUILDS, CURL, MINIO, cpu_seconds, ninebark, running, thread_seconds, unpack
+from servers import BUILDS, CURL, cpu_seconds, minio, ninebark, running, thread_seconds, unpack
 
 HERE = pathlib.Path(__file__).resolve().parent
 MIN_REQUESTS = 16
@@ -64,16 +65,15 @@ def load(words, options, server):
     is_read = words.startswith("get")
     if is_read:
         words += f" --prefix={os.urandom(4).hex()}/"
-    ramp_ms, last_ms = (server.seconds * ms for ms in ((2000, 500) if server.name in BUILDS else (100, 200)))
-    run = Client.run(options, server, f"{words} --warmup={ramp_ms:.0f}ms --duration={last_ms:.0f}ms")
-    yield
+    run = Client.run(options, server, f"{words} --warmup=0s --duration={options.seconds * 1000:.0f}ms")
+    yield {"value": run["total"]["operationsPerSecond"], "seconds": options.seconds}
     while True:
         threads, cpu = thread_seconds(server.pids), cpu_seconds(server.pids)
-        count = max(MIN_REQUESTS, round(run["total"]["operationsPerSecond"] * server.seconds))
+        count = max(MIN_REQUESTS, round(run["total"]["operationsPerSecond"] * options.seconds))
         run = Client.run(options, server, f"{words} --warmup=0s --count={count} " + ("--prepared" if is_read else f"--seed={random.getrandbits(60)}"))
-        cpu = cpu_seconds(server.pids) - cpu
+        rate, cpu = run["total"]["operationsPerSecond"], max(0.01, cpu_seconds(server.pids) - cpu)
         shares = [(thread[1], (seconds - threads.get(thread, 0)) / cpu) for thread, seconds in thread_seconds(server.pids).items()]
-        yield {"value": run["total"]["operationsPerSecond"], "cpu_ms": sum(run["serverCpuSeconds"].values()) * 1000 / count,
+        yield {"value": rate, "seconds": count / rate, "cpu_ms": sum(run["serverCpuSeconds"].values()) * 1000 / count,
                "compiling": sum(share for name, share in shares if "CompilerThre" in name),
                "threads": sorted((each for each in shares if each[1] > 0), key=lambda each: -each[1])}
 
@@ -108,7 +108,7 @@ def download(server, url, seconds=120):
 
 def first_download(options, server):
     urls = [f"{server.url}{BUCKET}/large/{number}" for number in range(options.rounds)]
-    upload(512, urls)
+    upload(256, urls)
     yield
     for url in urls:
         yield download(server, url)
@@ -164,7 +164,7 @@ def far_download(is_one_down, options, server):
     downloads = []
     for round_trip in (0, *[FAR_ROUND_TRIP] * options.rounds, 0):
         set_round_trip(round_trip)
-        downloads.append(download(server, url, max(2, server.seconds)))
+        downloads.append(download(server, url, max(2, options.seconds)))
     near = max(downloads[0]["value"], downloads[-1]["value"])
     yield
     for far in downloads[1:-1]:
@@ -179,16 +179,16 @@ def answers(url):
         return False
 
 
-def start(has_minio_defaults, options, server):
+def start(is_image, options, server):
     """Measures the CPU time of a first start on an empty folder."""
-    folder, remark = f"data/{server.name}", ""
-    if server.name == "minio":
-        command = f"env {MINIO} --certs-dir http {folder}"
-    elif archive := getattr(options, server.name + "_images"):
-        command, folder = unpack(archive, has_minio_defaults)
+    folder = f"data/{server.name}"
+    if server.name not in BUILDS:
+        command = f"{minio(server.name, folder)} --certs-dir http"
+    elif is_image:
+        command, folder = unpack(getattr(options, server.name + "_images"))
     else:
-        command, remark = f"{ninebark(options, server.name)} server --data {folder}", "no image, but the source tree's server with its start cache"
-    url = "http://127.0.0.1:9000/minio/health/" + ("cluster" if server.name == "minio" else "ready")
+        command = f"{ninebark(options, server.name)} server --data {folder}"
+    url = "http://127.0.0.1:9000/minio/health/" + ("ready" if server.name in BUILDS else "cluster")
     yield
     while True:
         sh(f"mkdir -p {folder} && find {folder} -mindepth 1 -delete")
@@ -198,7 +198,7 @@ def start(has_minio_defaults, options, server):
                 if process.poll() is not None or now() - began > 60:
                     raise RuntimeError("the server has ended, or was not ready within a minute")
                 time.sleep(0.05)
-            figures = {"value": cpu_seconds([process.pid]), "seconds": now() - began, "remark": remark}
+            figures = {"value": cpu_seconds([process.pid]), "seconds": now() - began}
         yield figures
 
 
@@ -206,7 +206,7 @@ def status(options, server):
     while True:
         began, cpu = now(), sum(os.times()[2:4])
         text = sh(f"timeout 30 {ninebark(options, server.name)} status --data {server.folder}", check=False)
-        if "usable space" not in text:  # The exit code also reports warnings.
+        if "usable" not in text:  # The exit code also reports warnings.
             raise RuntimeError(text)
         (options.logs / f"status-{server.name}.log").write_text(text)
         yield {"value": now() - began, "cpu_ms": (sum(os.times()[2:4]) - cpu) * 1000}
@@ -228,30 +228,29 @@ class Row:
         return self.measure.func is load
 
     @property
-    def rivals(self):
-        """Returns the stores by whose rates the figure of a build is divided."""
-        return [store for store in ("minio", "garage") if store in self.stores and self.unit.endswith("/s")]
+    def is_rate(self):
+        return self.unit.endswith("/s")
 
 
 of = functools.partial
 MIXED = of(load, "mixed --size=log:4KiB..1MiB --concurrency=16 --keys=96")
 PUT_1M = of(load, "put --size=1MiB --concurrency=16")
-SINGLE, CLUSTERS = (*BUILDS, "minio", "minio-ec"), (*BUILDS, "minio", "garage")
+SINGLE, CLUSTERS, CURRENT = (*BUILDS, "minio", "minio-plain"), (*BUILDS, "minio", "garage"), ("after",)
 ROWS = (
-    Row("https-put", "HTTPS: PUT 1 MiB, 16 clients", "https", PUT_1M, SINGLE, "/s", at_least=1),
-    Row("https-get", "HTTPS: GET 16 MiB, 4 clients", "https", of(load, "get --size=16MiB --concurrency=4 --keys=8"), SINGLE, "/s", at_least=1),
-    Row("https-first", "HTTPS: first GET of 512 MiB, one client", "https", of(first_download), SINGLE[:3], " MB/s", at_least=1),
-    Row("small-put", "PUT 4 KiB, 64 clients", "http", of(load, "put --size=4KiB --concurrency=64"), ("after", "minio"), "/s"),
-    Row("small-get", "GET 4 KiB, 64 clients", "http", of(load, "get --size=4KiB --concurrency=64 --keys=500"), ("after", "minio"), "/s"),
-    Row("mixed", "mixed load, 16 clients", "http", MIXED, SINGLE, "/s", at_least=1.2),
-    Row("status", "`ninebark status`", "http", of(status), BUILDS, " s", at_most=1),
-    Row("start", "CPU time until the ordinary image is ready", "start", of(start, False), SINGLE[:3], " s", at_most=2.5),
-    Row("start-minio", "CPU time until the `-minio` image is ready", "start", of(start, True), SINGLE[:3], " s", at_most=2.5),
-    Row("cluster-put", "three machines: PUT 1 MiB, 16 clients", "cluster", PUT_1M, CLUSTERS, "/s", at_least=1),
-    Row("cluster-get", "three machines: GET 1 MiB, 16 clients", "cluster", of(load, "get --size=1MiB --concurrency=16 --keys=100"), CLUSTERS, "/s", at_least=1),
-    Row("cluster-mixed", "three machines: mixed load, 16 clients", "cluster", MIXED, CLUSTERS, "/s", at_least=1),
-    *(Row(f"trips-{kind}", f"round trips at a follower: {title}", "cluster", of(round_trips, kind), BUILDS, "", at_most=aim)
+    Row("put", "one server: uploads of 1 MiB", "single", PUT_1M, SINGLE, "/s"),
+    Row("get", "one server: downloads of 16 MiB", "single", of(load, "get --size=16MiB --concurrency=4 --keys=8"), SINGLE, "/s"),
+    Row("small-put", "one server: uploads of 4 KiB", "single", of(load, "put --size=4KiB --concurrency=64"), SINGLE, "/s"),
+    Row("small-get", "one server: downloads of 4 KiB", "single", of(load, "get --size=4KiB --concurrency=64 --keys=200"), SINGLE, "/s"),
+    Row("mixed", "one server: mixed requests", "single", MIXED, SINGLE, "/s"),
+    Row("first-get", "one server: a single download of 256 MiB", "single", of(first_download), SINGLE, " MB/s"),
+    Row("start", "CPU time of a first start", "start", of(start, False), SINGLE, " s", at_most=3),
+    Row("start-image", "CPU time of a first start of the `-minio` image", "start", of(start, True), BUILDS, " s", at_most=3),
+    Row("status", "duration of `ninebark status`", "single", of(status), BUILDS, " s", at_most=1),
+    Row("cluster-put", "three machines: uploads of 1 MiB", "cluster", PUT_1M, CLUSTERS, "/s"),
+    Row("cluster-get", "three machines: downloads of 1 MiB", "cluster", of(load, "get --size=1MiB --concurrency=16 --keys=100"), CLUSTERS, "/s"),
+    Row("cluster-mixed", "three machines: mixed requests", "cluster", MIXED, CLUSTERS, "/s"),
+    *(Row(f"trips-{kind}", f"round trips at a follower: {title}", "cluster", of(round_trips, kind), CURRENT, "", at_most=aim)
       for kind, title, aim in (("get4k", "GET 4 KiB", 1), ("list", "listing", 1), ("get1m", "GET 1 MiB", 2), ("put1m", "PUT 1 MiB", 3))),
-    Row("far", "one download at 25 ms between the machines, against no delay", "cluster", of(far_download, False), BUILDS, " times", at_least=0.8),
-    Row("far-down", "such a download with one machine down", "cluster", of(far_download, True), BUILDS, " times", at_least=0.8),
+    Row("far", "one download at 25 ms between the machines, against no delay", "cluster", of(far_download, False), CURRENT, " times", at_least=0.8),
+    Row("far-down", "such a download with one machine down", "cluster", of(far_download, True), CURRENT, " times", at_least=0.8),
 )

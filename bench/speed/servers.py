@@ -21,7 +21,7 @@ BALANCER = "10.78.1.9"
 CURL = f"curl -fsSk --http1.1 -m 120 --aws-sigv4 aws:amz:us-east-1:s3 -u {KEY}:{SECRET} -H x-amz-content-sha256:UNSIGNED-PAYLOAD"
 MINIO = f"MINIO_ROOT_USER={KEY} MINIO_ROOT_PASSWORD={SECRET} MINIO_BROWSER=off MINIO_UPDATE=off minio server"
 DATA_SHARDS, PARITY_SHARDS = 6, 2  # Ninebark's code for new objects on one drive
-CLUSTER_SHARE = 0.75  # of the length of a round, because four clusters take half of a run
+CLUSTER_PARITY_SHARDS = 4  # of Ninebark's code for new objects on three machines
 ports = itertools.count(9100, 2)
 
 
@@ -30,6 +30,23 @@ def ninebark(options, build):
     tree = getattr(options, build)
     return (f"env NINEBARK_ACCESS_KEY={KEY} NINEBARK_SECRET_KEY={SECRET} NINEBARK_JAVA={os.environ['JAVA_HOME']}/bin/java NINEBARK_JAR={tree}/deploy/target/ninebark.jar"
             f" NINEBARK_JAVA_OPTS={shlex.quote(options.java_options)} {tree}/deploy/package/ninebark")
+
+
+def same_work(parity_shards):
+    """Returns the prefix that gives MinIO parity and encryption. Without the first variable, it refuses folders on the system's drive."""
+    return f"env MINIO_CI_CD=on MINIO_STORAGE_CLASS_STANDARD=EC:{parity_shards} MINIO_KMS_SECRET_KEY=bench:{'A' * 43}= MINIO_KMS_AUTO_ENCRYPTION=on"
+
+
+def check_encryption(name, url):
+    if name == "minio" and "x-amz-server-side-encryption" not in sh(f"{CURL} -i -T hosts {url}{BUCKET}/first").lower():
+        raise RuntimeError("MinIO does not encrypt")
+
+
+def minio(name, folder):
+    """Returns the command of a single server."""
+    if name == "minio-plain":
+        return f"env {MINIO} {folder}"
+    return f"{same_work(PARITY_SHARDS)} {MINIO} '{folder}/{{1...{DATA_SHARDS + PARITY_SHARDS}}}'"
 
 
 def cpu_seconds(pids):
@@ -59,22 +76,17 @@ def running(command, log):
 
 
 @contextlib.contextmanager
-def single(options, name, scheme):
+def single(options, name):
     port = next(ports)
-    folder, url = pathlib.Path.cwd() / "data" / name, f"{scheme}://127.0.0.1:{port}"
+    folder, url = pathlib.Path.cwd() / "data" / name, f"https://127.0.0.1:{port}"
     if name in BUILDS:
-        command = f"{ninebark(options, name)} server --data {folder} --listen 127.0.0.1:{port} --admin 127.0.0.1:{port + 1}" + " --certs-dir https" * (scheme == "https")
-    elif name == "minio":
-        command = f"env {MINIO} --address 127.0.0.1:{port} --certs-dir {scheme} {folder}"
+        command = f"{ninebark(options, name)} server --data {folder} --listen 127.0.0.1:{port} --admin 127.0.0.1:{port + 1}"
     else:
-        command = (f"env MINIO_CI_CD=on MINIO_STORAGE_CLASS_STANDARD=EC:{PARITY_SHARDS} MINIO_KMS_SECRET_KEY=bench:{'A' * 43}= MINIO_KMS_AUTO_ENCRYPTION=on"
-                   f" {MINIO} --address 127.0.0.1:{port} --certs-dir {scheme} '{folder}/{{1...{DATA_SHARDS + PARITY_SHARDS}}}'")
-    with running(command, options.logs / f"{scheme}-{name}.log") as process:
+        command = f"{minio(name, folder)} --address 127.0.0.1:{port}"
+    with running(f"{command} --certs-dir https", options.logs / f"single-{name}.log") as process:
         until(lambda: process.poll() is not None or not sh(f"{CURL} -X PUT {url}{BUCKET}", check=False), 60, "the bucket")
-        is_encrypted = "x-amz-server-side-encryption" in sh(f"{CURL} -i -T hosts {url}{BUCKET}/first").lower()
-        if name == "minio-ec" and not is_encrypted:
-            raise RuntimeError("MinIO does not encrypt")
-        yield types.SimpleNamespace(name=name, url=url, pids=[process.pid], folder=folder, seconds=options.seconds)
+        check_encryption(name, url)
+        yield types.SimpleNamespace(name=name, url=url, pids=[process.pid], folder=folder)
 
 
 class Ninebark(stores.Ninebark):
@@ -90,13 +102,17 @@ class Ninebark(stores.Ninebark):
     def server(self, machine):
         config = {"data": str(drive(machine, "index")), "disks": [str(drive(machine, name)) for name in DATA_DRIVES], "listen": "0.0.0.0:9000", "admin": "0.0.0.0:9001"}
         pathlib.Path(f"m{machine}.yaml").write_text(json.dumps(config))
-        return self.command(f"server --config m{machine}.yaml")
+        return f"env NINEBARK_CLUSTER_SECRET={SECRET} " + self.command(f"server --config m{machine}.yaml")
+
+    def form(self):
+        """The machines found the cluster together, so that no rebalancing follows, and none has run longer than the others."""
+        for m in MACHINES:
+            self.start(m, f"--peers {','.join(f'm{each}' for each in MACHINES)} --cluster-address m{m}")
 
 
 class Minio(stores.Minio):
     def server(self, machine):
-        """Without this variable, MinIO refuses folders on the system's drive."""
-        return "env MINIO_CI_CD=on " + super().server(machine)
+        return f"{same_work(CLUSTER_PARITY_SHARDS)} {super().server(machine)}"
 
 
 def make_balancer():
@@ -107,26 +123,8 @@ def make_balancer():
     sh(" && ".join(f"ip -n m{m} route add 10.78.0.0/16 via 10.78.{m}.1" for m in MACHINES))
 
 
-def finish_founding(store):
-    """Waits for what a cluster does only once: it moves its placement groups to the machines that joined, and compares its codecs."""
-    def map_changes():
-        return sum((store.results / f"m{m}.log").read_text().count("cluster map") for m in MACHINES)
-
-    def is_balanced():
-        before = map_changes()
-        time.sleep(15)
-        return map_changes() == before
-
-    def have_codecs():
-        for m in MACHINES:
-            s3(m, "PUT", f"{BUCKET}/first", body=bytes(4 << 20))
-        return all(map(store.is_warm, MACHINES))
-    until(have_codecs, 120, "the choice of the codecs")
-    until(is_balanced, 180, "the end of the rebalancing")
-
-
 @contextlib.contextmanager
-def cluster(options, name, _):
+def cluster(options, name):
     logs = options.logs / f"cluster-{name}"
     for folder in (logs, *(drive(m, each) for m in MACHINES for each in ("index", *DATA_DRIVES))):
         folder.mkdir(parents=True)
@@ -136,9 +134,8 @@ def cluster(options, name, _):
         until(store.is_whole, 120, "a cluster that survives a machine")
         until(lambda: s3(1, "PUT", BUCKET)[0][:3] in ("200", "409"), 30, "the bucket")
         until(lambda: all(s3(m, "PUT", f"{BUCKET}/first", body=b"1")[0] == "200" for m in MACHINES), 30, "an upload to each machine")
-        if name in BUILDS:
-            finish_founding(store)
-        yield types.SimpleNamespace(name=name, url=f"http://{BALANCER}:9000", pids=[process.pid for process in store.processes.values()], store=store, seconds=options.seconds * CLUSTER_SHARE)
+        check_encryption(name, f"http://{BALANCER}:9000")
+        yield types.SimpleNamespace(name=name, url=f"http://{BALANCER}:9000", pids=[process.pid for process in store.processes.values()], store=store)
     finally:
         for m in store.processes:
             store.stop(m, signal.SIGKILL)
@@ -146,22 +143,22 @@ def cluster(options, name, _):
 
 
 @contextlib.contextmanager
-def not_started(options, name, _):
+def not_started(options, name):
     yield types.SimpleNamespace(name=name, pids=[])
 
 
-def unpack(archive, has_minio_defaults):
-    """Unpacks an image of 'ninebark package'. Returns the command that runs its entry point as its user, and the folder of its data."""
+def unpack(archive):
+    """Unpacks the -minio image of 'ninebark package'. Returns the command that runs its entry point as its user, and the folder of its data."""
     root = pathlib.Path.cwd() / f"data/image{next(ports)}"
     sh(f"mkdir -p {root}/proc {root}/dev {root}/sys")
     with tarfile.open(archive) as files:
-        image, = (each for each in json.load(files.extractfile("manifest.json")) if each["RepoTags"][0].endswith("-minio") == has_minio_defaults)
+        image, = (each for each in json.load(files.extractfile("manifest.json")) if each["RepoTags"][0].endswith("-minio"))
         config = json.load(files.extractfile(image["Config"]))["config"]
     for layer in image["Layers"]:
         sh(f"tar -xOf {archive} {layer} | gzip -cdf | tar -x --numeric-owner --keep-directory-symlink -C {root}")
     (root / "etc/hosts").write_text(f"127.0.0.1 localhost {os.uname().nodename}\n")
     user, group = config["User"].split(":")
-    words = shlex.join([*config["Env"], *config["Entrypoint"], *(["server", "/data"] if has_minio_defaults else config["Cmd"])])
+    words = shlex.join([*config["Env"], *config["Entrypoint"], "server", "/data"])
     # The mounts end with the process, so deleting the folder cannot reach the machine's own /dev.
     script = (f"mount --bind {root} {root} && for each in proc dev sys; do mount --rbind /$each {root}/$each; done && mount -t tmpfs none {root}/dev/shm"
               f" && exec unshare --root={root} --wd={config['WorkingDir']} --setuid={user} --setgid={group} /usr/bin/env -i {words}")

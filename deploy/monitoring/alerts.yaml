@@ -34,10 +34,11 @@ groups:
             and bring back offline disks. Restore from a backup what stays lost.
 
       - alert: NinebarkRedundancyGone
-        # A healthy store on one drive survives no failed drive either.
+        # A healthy store on one drive survives no failed drive either, and unverified redundancy is only a warning.
         expr: >-
           min by (job, scheme) (ninebark_status_remaining_redundancy{job=~"ninebark.*"}) <= 0
           and max by (job, scheme) (ninebark_status_missing_shards) > 0
+          and on (job) max by (job) (ninebark_status_health) == 2
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -36,6 +36,7 @@ final class Licences {
           "BSD-2-Clause",
           "BSD-3-Clause",
           "Bouncy Castle Licence",
+          "EDL 1.0",
           "EPL-2.0",
           "GNU General Public License (GPL), version 2, with the Classpath exception",
           "MIT");

@@ -43,4 +43,5 @@ if [ "$1" = 0 ]; then rm -rf /var/cache/ninebark; fi
 /usr/bin/ninebark
 /usr/lib/ninebark
 /usr/lib/systemd/system/ninebark.service
+/usr/share/bash-completion/completions/ninebark
 %doc /usr/share/doc/ninebark

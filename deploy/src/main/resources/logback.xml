@@ -34,6 +34,8 @@
   <!-- It prints a line for each heartbeat to an absent machine, which the store reports itself. -->
   <logger name="org.apache.ratis.grpc.server.GrpcLogAppender" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
+  <!-- It warns on a machine without a network card, although it needs the address only for ids. -->
+  <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <logger name="org.apache.kafka" level="ERROR"/>
 
   <root level="INFO">

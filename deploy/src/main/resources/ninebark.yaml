@@ -53,6 +53,8 @@ declare:
   policies: {}
 # Service that encrypts the file root.key, see deploy/docs/guides/ENCRYPTION.md: {protocol: vault, endpoint: "https://...", key: ninebark}.
 key-service: null
+# Receivers of alerts that no access key can change, see deploy/docs/operations/ALERTS.md: {beep: {kind: command, command: [/usr/local/bin/beep]}}.
+alerts: {}
 # Log of administrative changes and denied requests, see deploy/docs/operations/AUDIT.md. It lies in the folder 'audit' of the data folder.
 audit:
   # Size of the log, above which its oldest file is deleted.
@@ -190,7 +192,7 @@ repair:
   network-fault-percent: 10
   # Repairs at the same time, for every twelve drives of the store. More are faster and take more memory.
   repairs-at-once: 4
-  # Percentage of the time that repairs may run while clients are busy, if a stripe lacks only one shard.
+  # Percentage of the time that repairs may run while clients are busy, if a stripe lacks only one shard. A rebuild with two parity shards gets a third more.
   busy-share-percent: 50
 # Reading all data again to find corruption.
 scrub:

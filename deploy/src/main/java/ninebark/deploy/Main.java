@@ -5,6 +5,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import ninebark.deploy.admin.alerts.AlertsCommand;
 import ninebark.deploy.admin.cert.CertCommand;
 import ninebark.deploy.admin.diagnose.DiagnoseCommand;
 import ninebark.deploy.admin.disk.DiskCommand;
@@ -64,6 +65,7 @@ public final class Main implements Runnable {
               List.of(
                   ServerCommand.class,
                   StatusCommand.class,
+                  AlertsCommand.class,
                   ConfigCommand.class,
                   UpgradeCommand.class)),
           new Topic(
@@ -90,6 +92,7 @@ public final class Main implements Runnable {
                   ExplainCommand.class,
                   CheckCommand.class,
                   DiagnoseCommand.class,
+                  CompletionCommand.class,
                   CommandLine.HelpCommand.class)));
 
   static final List<Class<?>> COMMANDS =
@@ -115,6 +118,7 @@ public final class Main implements Runnable {
     unify(line);
     line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Main::listByTopic);
     return line.setExecutionExceptionHandler(Main::explain)
+        .setParameterExceptionHandler(Main::explainUsage)
         .setExecutionStrategy(Main::execute)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(HELP_COLUMNS);
@@ -191,6 +195,24 @@ public final class Main implements Runnable {
   public void run() {
     spec.commandLine().usage(spec.commandLine().getErr());
     throw new CommandLine.ParameterException(spec.commandLine(), "expected a command");
+  }
+
+  /** Prints a mistake in the command line. The whole help would push it off the screen. */
+  private static int explainUsage(CommandLine.ParameterException mistake, String[] arguments) {
+    var command = mistake.getCommandLine();
+    var err = command.getErr();
+    var spec = command.getCommandSpec();
+    if (!spec.subcommands().isEmpty()
+        && arguments.length > 0
+        && spec.name().equals(arguments[arguments.length - 1])) {
+      // The name of a group alone asks for its commands.
+      command.usage(err);
+    }
+    err.println(Failures.describe(mistake));
+    CommandLine.UnmatchedArgumentException.printSuggestions(mistake, err);
+    err.println("See '" + spec.qualifiedName() + " --help'.");
+    err.flush();
+    return spec.exitCodeOnInvalidInput();
   }
 
   /** Prints the message of a failure; only a bug gets a stack trace. */

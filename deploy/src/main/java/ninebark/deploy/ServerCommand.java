@@ -312,7 +312,10 @@ final class ServerCommand implements Callable<Integer> {
                   case Store store -> announce(store);
                   case BackendProcess backend -> {
                     AddressFile.write(environment, backend.adminAddress(), Optional.empty());
-                    spec.commandLine().getOut().append(quiet ? "" : backend.startupText()).flush();
+                    spec.commandLine()
+                        .getOut()
+                        .append(quiet ? "" : backend.startupText(sinceStart()))
+                        .flush();
                   }
                 }
                 ServiceManager.notifyReady(System.getenv());

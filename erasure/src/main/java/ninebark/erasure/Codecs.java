@@ -39,8 +39,8 @@ public final class Codecs {
 
   /**
    * Returns the fastest codec available to this JVM on this machine. It starts with the table
-   * coder. After the first 128 MiB coded in this JVM, a background thread compiles and benchmarks
-   * the other coders for some seconds. {@link Codec#name} returns the coder in use.
+   * coder. After the first 128 MiB coded in this JVM, a background thread tries the other coders.
+   * {@link Codec#name} returns the coder in use.
    */
   public static Codec best(Scheme scheme) {
     return new MatrixCodec(scheme, new AdaptiveKernel());

@@ -4,8 +4,7 @@
  * <p>Start at {@link ninebark.erasure.Scheme}, then {@link ninebark.erasure.Codec}; {@link
  * ninebark.erasure.Codecs} creates codecs.
  *
- * <p>{@code kernel} and {@code gf} do the arithmetic, {@code checksum} and {@code md5} compute
- * digests, and {@code durability} calculates nines. Which code a store uses is chosen in {@code
- * storagenode.planner}.
+ * <p>{@code kernel} and {@code gf} do the arithmetic, {@code checksum} computes digests, and {@code
+ * durability} calculates nines. Which code a store uses is chosen in {@code storagenode.planner}.
  */
 package ninebark.erasure;

@@ -125,11 +125,7 @@ public final class AccessExplainer {
    * @param key empty if the action concerns no object
    */
   boolean isAllowed(
-      Principal.Authenticated principal,
-      RequestOrigin origin,
-      String action,
-      Optional<String> bucket,
-      String key)
+      Principal principal, RequestOrigin origin, String action, Optional<String> bucket, String key)
       throws IOException {
     Authorizer.AccessRequest request;
     if (bucket.isPresent()) {
@@ -138,13 +134,19 @@ public final class AccessExplainer {
         return false;
       }
       var access =
-          new Access(
-              action, bucket.get(), Optional.of(key).filter(name -> !name.isEmpty()), Map.of());
+          action.startsWith("s3:ListBucket")
+              ? new Access(action, bucket.get(), Optional.empty(), Map.of("s3:prefix", key))
+              : new Access(
+                  action, bucket.get(), Optional.of(key).filter(name -> !name.isEmpty()), Map.of());
       request = request(principal, origin, access, found.get());
     } else {
       var source = ConditionSource.withoutBucket(principal, Headers.EMPTY, origin, clock.instant());
       request =
-          new Authorizer.AccessRequest(principal, action, "*", new RequestConditionValues(source));
+          new Authorizer.AccessRequest(
+              principal,
+              action,
+              action.startsWith("s3:") ? "arn:aws:s3:::*" : "*",
+              new RequestConditionValues(source));
     }
     return RequestAuthorizer.reading(() -> Authorizer.decide(request))
         instanceof Authorizer.Decision.Allow;
@@ -245,7 +247,10 @@ public final class AccessExplainer {
         derived ->
             origin.equals(RequestOrigin.NOT_SENT)
                 ? new PartlyKnown(derived, source, access)
-                : derived);
+                : key ->
+                    Optional.ofNullable(access.conditions().get(key))
+                        .map(List::of)
+                        .orElseGet(() -> derived.of(key)));
   }
 
   /** The condition keys of an access that was not sent. Threads: one. */

@@ -22,9 +22,9 @@ import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.http.HttpService;
 import ninebark.gateway.http.PathPrefixes;
 import ninebark.gateway.http.ServerCertificates;
-import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.protocol.request.Address;
 import ninebark.gateway.record.BucketLogs;
+import ninebark.gateway.record.BucketMeters;
 import ninebark.gateway.record.RecentRequests;
 import ninebark.gateway.record.RequestFailures;
 import ninebark.gateway.record.RunningReads;
@@ -71,7 +71,6 @@ public final class Gateway implements Worker.Owner {
    * @param accounts the account that owns the store, and accounts to create if they are missing
    * @param secrets encrypts the secret keys of users
    * @param cipher encrypts the bodies that the index stores
-   * @param md5 implementation of the ETags' MD5; {@link Md5#JDK} if there is nothing faster
    * @param lifecycleDay length of a day in lifecycle rules
    * @param targetTest tests a bucket of another store before objects are replicated to it
    */
@@ -82,7 +81,6 @@ public final class Gateway implements Worker.Owner {
       Index index,
       Stripes stripes,
       StorageClasses classes,
-      Md5.Source md5,
       DayLength lifecycleDay,
       ReplicationTargets.Test targetTest,
       RandomGenerator random,
@@ -301,13 +299,19 @@ public final class Gateway implements Worker.Owner {
    * @param processId with which the ids of admin commands begin
    */
   public HttpService console(HttpService admin, String processId) {
-    return PathPrefixes.below(
-        console.prefixes().console(), _ -> true, new Console(console, admin, processId));
+    var pages =
+        PathPrefixes.below(
+            console.prefixes().console(), _ -> true, new Console(console, admin, processId));
+    return new WrongPort(pages, requests.pipeline, address().getPort());
   }
 
   /** Returns the explainer of access decisions. */
   public AccessExplainer explainer() {
     return explainer;
+  }
+
+  public BucketMeters bucketMeters() {
+    return requests.recorder.bucketMeters();
   }
 
   /** Returns the recent requests that failed with a server error. */

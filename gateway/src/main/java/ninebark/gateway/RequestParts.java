@@ -160,7 +160,6 @@ final class RequestParts {
         identities,
         identities,
         authorizer,
-        store.md5(),
         this::newContentId,
         this::newUploadId,
         store.lifecycleDay(),

@@ -2,26 +2,35 @@ package ninebark.gateway;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import ninebark.gateway.access.identities.ConsoleSessions;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.http.HttpServer;
+import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -102,14 +111,20 @@ class ConsoleTest {
     assertThat(send(call("/console/s3/docs?list-type=2")).body()).contains("a/page.html");
     assertThat(send(call("/console/ninebark/status")).body()).contains("well");
     var create = post("/console/iam/", "Action=CreateUser&Version=2010-05-08&UserName=limited");
-    assertThat(send(create.header("x-ninebark-console", "1")).body()).contains("CreateUserResult");
+    var user = send(create.header("x-ninebark-console", "1")).body();
+    assertThat(user).contains("CreateUserResult");
+    var arn = element(user, "Arn");
     var command = post("/console/ninebark/fail", "disk").header("x-ninebark-console", "1");
     assertThat(send(command).body()).contains("disk");
 
     var key = post("/console/iam/", "Action=CreateAccessKey&Version=2010-05-08&UserName=limited");
     var created = send(key.header("x-ninebark-console", "1")).body();
     var limited = logIn(element(created, "AccessKeyId"), element(created, "SecretAccessKey"));
-    for (var target : List.of("/console/s3/docs?list-type=2", "/console/ninebark/status")) {
+    for (var target :
+        List.of(
+            "/console/s3/docs?list-type=2",
+            "/console/ninebark/status",
+            "/console/download?bucket=docs&prefix=")) {
       assertThat(send(request(target).header("cookie", limited)).statusCode()).isEqualTo(403);
     }
     var rights =
@@ -121,6 +136,20 @@ class ConsoleTest {
                     {"rights": [{"action": "s3:GetObject", "bucket": "docs", "key": "a"}]}
                     """));
     assertThat(send(rights).body()).contains("false");
+    put(
+        "docs?policy",
+        """
+        {"Statement": {"Effect": "Allow", "Principal": {"AWS": "%s"}, "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::docs",
+         "Condition": {"StringLike": {"s3:prefix": "a/*"}}}}
+        """
+            .formatted(arn)
+            .getBytes(StandardCharsets.UTF_8));
+    rights.POST(
+        HttpRequest.BodyPublishers.ofString(
+            """
+        {"rights": [{"action": "s3:ListBucket", "bucket": "docs", "key": "a/"}, {"action": "s3:ListBucket", "bucket": "docs", "key": "b/"}]}
+        """));
+    assertThat(send(rights).body()).isEqualToIgnoringWhitespace("[true, false]");
     // The session ends with the key of its login.
     var delete =
         post(
@@ -130,6 +159,92 @@ class ConsoleTest {
     assertThat(send(delete.header("x-ninebark-console", "1")).statusCode()).isEqualTo(200);
     assertThat(send(request("/console/session").header("cookie", limited)).statusCode())
         .isEqualTo(401);
+  }
+
+  private static void put(String target, byte[] content) throws Exception {
+    var request = call("/console/s3/" + target).header("x-ninebark-console", "1");
+    assertThat(send(request.PUT(HttpRequest.BodyPublishers.ofByteArray(content))).statusCode())
+        .as(target)
+        .isBetween(200, 204);
+  }
+
+  @Test
+  void a_download_unpacks_into_one_directory_and_reports_what_was_denied(@TempDir Path folder)
+      throws Exception {
+    put("trip", new byte[0]);
+    var large = new byte[(9 << 20) + 1];
+    new Random(1).nextBytes(large);
+    put("trip/large", large);
+    put("trip/empty/", new byte[0]);
+    put("trip%2F.", new byte[1]);
+    var expected =
+        new ArrayList<>(
+            List.of(
+                "large", "%2E", "%2E./%2E./up", "%252E./x", "a/%2F/b", "..%5Cw%0A", "* ?+${<b>"));
+    for (var key : List.of("../../up", "%2E./x", "a//b", "..\\w\n", "* ?+${<b>", "secret")) {
+      put("trip/" + PercentCoding.encode(key), new byte[1]);
+    }
+    for (int number = 0; number < 260; number++) {
+      expected.add("n".repeat(number / 2) + number);
+      put("trip/" + expected.getLast(), new byte[number]);
+    }
+    put(
+        "trip?policy",
+        """
+        {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::trip/secret"}}
+        """
+            .getBytes(StandardCharsets.UTF_8));
+    var target = "/console/download?bucket=trip&prefix=";
+    assertThat(send(request(target)).statusCode()).isEqualTo(401);
+    HTTP.send(call(target).build(), HttpResponse.BodyHandlers.ofFile(folder.resolve("trip.tar")));
+    var tar = new ProcessBuilder("tar", "xf", "trip.tar").directory(folder.toFile()).start();
+    assertThat(tar.getErrorStream()).hasContent("");
+    assertThat(tar.waitFor()).isZero();
+    var top = folder.resolve("trip");
+    try (var files = Files.walk(top)) {
+      assertThat(files.filter(Files::isRegularFile).map(file -> top.relativize(file).toString()))
+          .containsExactlyInAnyOrderElementsOf(expected);
+    }
+    assertThat(Files.readAllBytes(top.resolve("large"))).isEqualTo(large);
+    assertThat(top.resolve("empty")).isEmptyDirectory();
+    assertThat(folder.resolve("trip-MISSING.txt"))
+        .content()
+        .contains("read: 1.", "trip/secret: AccessDenied");
+  }
+
+  @Test
+  void a_download_breaks_off_instead_of_mixing_two_versions() throws Exception {
+    // More than the buffers of the connection hold.
+    var content = new byte[48 << 20];
+    put("docs/changing", content);
+    var request = call("/console/download?bucket=docs&key=changing").build();
+    try (var body = HTTP.send(request, HttpResponse.BodyHandlers.ofInputStream()).body()) {
+      content[0] = 1;
+      put("docs/changing", content);
+      assertThatIOException().isThrownBy(() -> body.transferTo(OutputStream.nullOutputStream()));
+    }
+  }
+
+  @Test
+  void a_download_that_has_nothing_to_send_yet_ends_when_its_client_leaves() throws Exception {
+    try (var socket = new Socket(admin.address().getAddress(), admin.address().getPort())) {
+      var request =
+          "GET /console/download?bucket=docs%s HTTP/1.1\r\nhost: 127.0.0.1:%d\r\ncookie: %s\r\n\r\n"
+              .formatted("&key=x".repeat(900), admin.address().getPort(), cookie);
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      socket.shutdownOutput();
+      assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1))
+          .contains("the client closed the connection")
+          .doesNotContain("MISSING.txt");
+    }
+  }
+
+  @Test
+  void a_download_of_a_missing_bucket_says_so() throws Exception {
+    assertThat(send(call("/console/download?bucket=absent&prefix=")).statusCode()).isEqualTo(404);
+    assertThat(send(call("/console/download?bucket=minio&key=health/live")).statusCode())
+        .as("a path of MinIO's API is no object")
+        .isEqualTo(404);
   }
 
   private static String element(String xml, String name) {

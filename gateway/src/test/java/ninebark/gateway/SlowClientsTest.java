@@ -19,7 +19,7 @@ import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
-import ninebark.gateway.protocol.digest.Md5;
+import ninebark.gateway.protocol.digest.JdkDigests;
 import ninebark.storagenode.fixture.Changed;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -134,7 +134,7 @@ class SlowClientsTest {
     var headers =
         Headers.builder()
             .add("host", "localhost")
-            .add("content-md5", Base64.getEncoder().encodeToString(Md5.jdk().digest(body)))
+            .add("content-md5", Base64.getEncoder().encodeToString(JdkDigests.md5().digest(body)))
             .build();
     var signed =
         new Signer(TestStore.ACCESS_KEY, TestStore.SECRET_KEY, "us-east-1")

@@ -32,7 +32,6 @@ import ninebark.gateway.http.HttpConfig;
 import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.http.ServerCertificates;
 import ninebark.gateway.http.TestCertificate;
-import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.backend.StorageClasses.Archive;
@@ -200,7 +199,6 @@ public final class TestStore implements AutoCloseable {
             connection,
             stripes,
             classes(),
-            Md5.JDK,
             DayLength.ONE_DAY,
             (bucket, target) -> {},
             new SecureRandom(),

@@ -2,8 +2,7 @@ package ninebark.metadata;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import ninebark.erasure.checksum.Sha256;
 
 /** Canonical id of an account, which owns buckets and objects. */
 public record AccountId(String value) {
@@ -17,14 +16,9 @@ public record AccountId(String value) {
 
   /** Returns the 12-digit number that stands for the account in ARNs, a hash of the id. */
   public String number() {
-    try {
-      var hash =
-          MessageDigest.getInstance("SHA-256").digest(value.getBytes(StandardCharsets.UTF_8));
-      long positive = ByteBuffer.wrap(hash).getLong() & Long.MAX_VALUE;
-      return Long.toString(FIRST_NUMBER + positive % (9 * FIRST_NUMBER));
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("every Java has SHA-256", missing);
-    }
+    var hash = Sha256.start().digest(value.getBytes(StandardCharsets.UTF_8));
+    long positive = ByteBuffer.wrap(hash).getLong() & Long.MAX_VALUE;
+    return Long.toString(FIRST_NUMBER + positive % (9 * FIRST_NUMBER));
   }
 
   /** Returns true for the canonical id and for the number of the account. Clients send either. */

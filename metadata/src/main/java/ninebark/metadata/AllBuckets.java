@@ -3,6 +3,8 @@ package ninebark.metadata;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Lists the buckets of all accounts. Threads: safe. */
@@ -11,14 +13,37 @@ public record AllBuckets(Index index, Supplier<List<AccountId>> accounts) {
 
   /** Returns all buckets by their ids, including those of the store itself. */
   public static List<Bucket> byId(Query.Lookups<IOException> index) throws IOException {
+    return readPages(
+        index,
+        after ->
+            new Query.ListAllBuckets(
+                new BucketId(after.map(id -> id.value() + 1).orElse(0L)), PAGE));
+  }
+
+  /** Returns the buckets that have this document, by their ids. */
+  public static List<Bucket> withDocument(Index index, DocumentName name) throws IOException {
+    return readPages(index::query, after -> new Query.ListBucketsWithDocument(name, after, PAGE));
+  }
+
+  private static List<Bucket> readPages(
+      Query.Lookups<IOException> index, Function<Optional<BucketId>, Query<List<Bucket>>> pageAfter)
+      throws IOException {
     var all = new ArrayList<Bucket>();
     List<Bucket> page;
     do {
-      var from = new BucketId(all.isEmpty() ? 0 : all.getLast().id().value() + 1);
-      page = index.query(new Query.ListAllBuckets(from, PAGE));
+      page =
+          index.query(
+              pageAfter.apply(all.isEmpty() ? Optional.empty() : Optional.of(all.getLast().id())));
       all.addAll(page);
     } while (page.size() == PAGE);
     return all;
+  }
+
+  /** Returns the bucket with this id, unless it was deleted. */
+  public static Optional<Bucket> find(Index index, BucketId id) throws IOException {
+    return index.query(new Query.ListAllBuckets(id, 1)).stream()
+        .filter(bucket -> bucket.id().equals(id))
+        .findFirst();
   }
 
   /** Returns the accounts that may own buckets. */

@@ -15,7 +15,6 @@ import java.time.Duration;
  *     before that
  */
 public record ClusterClock(long millis, long beforeJump, long afterJump, long correctedAt) {
-  public static final ClusterClock UNSET = new ClusterClock(0, 0, 0, 0);
 
   /** Synchronized clocks differ by less. */
   private static final long JUMP_MILLIS = Duration.ofHours(1).toMillis();

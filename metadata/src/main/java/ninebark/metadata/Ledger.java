@@ -5,9 +5,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import ninebark.storagenode.DiskId;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.Packs;
+import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeId;
 
 /**
@@ -138,7 +141,15 @@ public final class Ledger {
       long stripeCount,
       long shardBytes,
       long blobBytes,
-      long deletedBytes) {}
+      long deletedBytes) {
+    /** Returns the disks that hold a shard of each of these stripes. */
+    public List<DiskId> disksIn(PlacementGroup placement) {
+      return IntStream.range(0, placement.scheme().n())
+          .filter(shard -> shard < dataShardCount || shard >= placement.scheme().k())
+          .mapToObj(placement.disks()::get)
+          .toList();
+    }
+  }
 
   /**
    * The versions of one storage class and access tier.

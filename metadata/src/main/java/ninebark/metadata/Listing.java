@@ -20,15 +20,14 @@ public record Listing(List<Entry> entries, Optional<String> resumeAfter, long ro
 
   /** Returns the page with more entries behind its last one. */
   public Listing continued() {
-    var last =
-        switch (entries.getLast()) {
-          case Entry.Key listed -> listed.key();
-          case Entry.CommonPrefix(var prefix) -> prefix;
-        };
+    var last = entries.getLast().key();
     return new Listing(entries, Optional.of(last), rowsRead);
   }
 
   public sealed interface Entry {
+    /** Returns the key or the common prefix, by which the entries are ordered. */
+    String key();
+
     /** A current object. */
     record Key(
         String key,
@@ -41,6 +40,11 @@ public record Listing(List<Entry> entries, Optional<String> resumeAfter, long ro
         implements Entry {}
 
     /** All keys with this prefix, which ends in the delimiter. */
-    record CommonPrefix(String prefix) implements Entry {}
+    record CommonPrefix(String prefix) implements Entry {
+      @Override
+      public String key() {
+        return prefix;
+      }
+    }
   }
 }

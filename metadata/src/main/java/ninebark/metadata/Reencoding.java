@@ -33,11 +33,16 @@ public record Reencoding(
   public static final String QUEUED = "queued";
 
   /**
-   * Returns the run that describes automatic re-encoding best: a failed one, or else the newest.
+   * Returns the run that describes re-encoding best: a failed one, a running one, or else the
+   * newest. A run that an operator has started counts only while it runs.
    */
-  public static Optional<Reencoding> automatic(List<Reencoding> runs) {
+  public static Optional<Reencoding> current(List<Reencoding> runs) {
     return runs.stream()
-        .filter(run -> run.storageClass.equals(ALL) || run.storageClass.equals(QUEUED))
+        .filter(
+            run ->
+                run.storageClass.equals(ALL)
+                    || run.storageClass.equals(QUEUED)
+                    || run.stage == Stage.RUNNING)
         .max(
             Comparator.<Reencoding, Boolean>comparing(run -> run.counts.failed > 0)
                 .thenComparing(run -> run.stage == Stage.RUNNING)

@@ -1,7 +1,6 @@
 package ninebark.metadata;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,7 +34,6 @@ public record RestoreHold(Index index) {
   private static final String BACKUP_MISSING = "recovery/backup-missing";
   private static final String RESUMED = "recovery/resumed";
   private static final String YES = "yes";
-  private static final int BUCKETS_PAGE = 1_000;
 
   /** The work that a hold stops. Each scope includes the scopes before it. */
   public enum Scope {
@@ -117,16 +115,9 @@ public record RestoreHold(Index index) {
 
   /** Returns the held buckets. Without a hold, that costs one lookup. */
   public List<Bucket> buckets() throws IOException {
-    var held = new ArrayList<Bucket>();
-    boolean hasMore = state().covers(Scope.BUCKETS);
-    while (hasMore) {
-      var after = held.isEmpty() ? Optional.<BucketId>empty() : Optional.of(held.getLast().id());
-      var page =
-          index.query(new Query.ListBucketsWithDocument(DocumentName.HELD, after, BUCKETS_PAGE));
-      held.addAll(page);
-      hasMore = page.size() == BUCKETS_PAGE;
-    }
-    return held;
+    return state().covers(Scope.BUCKETS)
+        ? AllBuckets.withDocument(index, DocumentName.HELD)
+        : List.of();
   }
 
   /** Returns a test whether a bucket is held now, for callers whose copy of it may be old. */

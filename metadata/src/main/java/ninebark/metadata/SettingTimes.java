@@ -61,11 +61,6 @@ public record SettingTimes(Map<String, Instant> byKind) {
     return byKind.getOrDefault(kind, Instant.EPOCH);
   }
 
-  /** Returns the time of the last change of all settings. */
-  public Instant newest() {
-    return byKind.values().stream().max(Instant::compareTo).orElse(Instant.EPOCH);
-  }
-
   /** Returns the times after a change. */
   public SettingTimes with(String kind, Instant changed) {
     var times = new TreeMap<>(byKind);

@@ -12,12 +12,7 @@ public record VersionListing(List<Entry> entries, Optional<Position> resumeAfter
 
   /** Returns the page with more entries behind those of its last key. */
   public VersionListing continued() {
-    var last =
-        switch (entries.getLast()) {
-          case Entry.Version version -> version.key();
-          case Entry.DeleteMarker marker -> marker.key();
-          case Entry.CommonPrefix(var prefix) -> prefix;
-        };
+    var last = entries.getLast().key();
     return new VersionListing(entries, Optional.of(new Position(last, Optional.empty())));
   }
 
@@ -28,6 +23,9 @@ public record VersionListing(List<Entry> entries, Optional<Position> resumeAfter
   public record Position(String key, Optional<VersionId> version) {}
 
   public sealed interface Entry {
+    /** Returns the key or the common prefix, by which the entries are ordered. */
+    String key();
+
     record Version(
         String key,
         VersionId id,
@@ -44,6 +42,11 @@ public record VersionListing(List<Entry> entries, Optional<Position> resumeAfter
         String key, VersionId id, boolean latest, Instant lastModified, AccountId owner)
         implements Entry {}
 
-    record CommonPrefix(String prefix) implements Entry {}
+    record CommonPrefix(String prefix) implements Entry {
+      @Override
+      public String key() {
+        return prefix;
+      }
+    }
   }
 }

@@ -10,7 +10,7 @@ class ClusterClockTest {
   private static final long MINUTE = Duration.ofMinutes(1).toMillis();
   private static final long YEAR = Duration.ofDays(365).toMillis();
 
-  private final ClusterClock set = ClusterClock.UNSET.advancedTo(NOW);
+  private final ClusterClock set = new ClusterClock(0, 0, 0, 0).advancedTo(NOW);
 
   @Test
   void the_cluster_clock_follows_the_submitters_and_ignores_small_steps_back() {

@@ -58,6 +58,11 @@ final class CountingHardDisk implements ShardDisk {
     }
   }
 
+  /** Is told of each shard whose data is announced, and of each that is read. */
+  Consumer<ShardKey> onHint = _ -> {};
+
+  Consumer<ShardKey> onRead = _ -> {};
+
   private final ShardDisk original;
   private final BlockChecksums checksums;
   private final TreeMap<ShardKey, Held> shards = new TreeMap<>();
@@ -125,6 +130,7 @@ final class CountingHardDisk implements ShardDisk {
 
   @Override
   public synchronized void prefetch(List<ShardRange> ranges) {
+    ranges.stream().filter(range -> range.length() > 0).map(ShardRange::key).forEach(onHint);
     ReadAhead.joined(ranges.stream().map(one -> shards.get(one.key()).range(one.length())).toList())
         .forEach(this::load);
   }
@@ -132,6 +138,7 @@ final class CountingHardDisk implements ShardDisk {
   @Override
   public synchronized void read(ShardKey key, int offset, MemorySegment into) throws IOException {
     load(held(key).range(offset + (int) into.byteSize()));
+    onRead.accept(key);
   }
 
   @Override

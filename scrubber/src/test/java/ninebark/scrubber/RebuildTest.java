@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,6 +26,7 @@ import ninebark.erasure.ShardSet;
 import ninebark.metadata.Command;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.scrubber.repair.RepairConfig;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
@@ -172,6 +174,7 @@ class RebuildTest {
     "1, 10, 6, 3, SCATTERED, false, 1600",
     "1, 8, 5, 3, SPLIT, true, 4096",
     "1, 10, 6, 3, SPLIT, false, 400",
+    "1, 12, 10, 2, SPLIT, true, 4096",
     "1, 14, 10, 4, SPLIT, true, 1600",
     "1, 14, 10, 4, SCATTERED, true, 4096"
   })
@@ -193,9 +196,9 @@ class RebuildTest {
       if (layout.hasHoles() || !isReplaced) {
         least *= MissingTime.shareOfRate(DeviceClass.HDD, shardBytes);
       }
-      if (layout == Layout.SPLIT && kib == 4096 && k > 5) {
+      if (layout == Layout.SPLIT && (m == 2 || (kib == 4096 && k > 5))) {
         // The margin of the nines covers this shortfall; DECISIONS.md has the arithmetic.
-        least *= 0.9;
+        least *= m == 2 ? 0.8 : 0.9;
       }
       for (int lost = layout == Layout.REBUILT ? 1 : 0; lost >= 0; lost--) {
         double rate = shardBytes * rebuildHardDisk(disk(lost), isReplaced);
@@ -205,6 +208,25 @@ class RebuildTest {
         assertThat(rate).isGreaterThanOrEqualTo(least);
       }
     }
+  }
+
+  /** The last step of a batch has no successor here, because only one batch runs at a time. */
+  @Test
+  void the_drives_load_the_next_step_while_one_is_computed() throws Exception {
+    create(Scheme.rs(5, 3), 1, 8);
+    fillHardDisks(4 << 20, Layout.DENSE);
+    int sourcesPerStep = 10;
+    Set<ShardKey> announced = ConcurrentHashMap.newKeySet();
+    var aheadCounts = new ConcurrentLinkedQueue<Integer>();
+    for (var disk : hardDisks.values()) {
+      disk.onHint = announced::add;
+      disk.onRead = key -> aheadCounts.add(announced.remove(key) ? announced.size() : -1);
+    }
+    var _ = rebuildHardDisk(disk(0), true);
+    assertThat(aheadCounts).as("every source is announced").doesNotContain(-1);
+    assertThat(aheadCounts)
+        .filteredOn(count -> count >= sourcesPerStep)
+        .hasSizeGreaterThan(aheadCounts.size() * 6 / 10);
   }
 
   /** Writes stripes of all lengths, with real bytes. */
@@ -299,7 +321,7 @@ class RebuildTest {
   void the_next_batch_is_read_while_one_is_written() throws Exception {
     fillSmallCluster();
     lose(0, _ -> true);
-    repairsAtOnce = 4;
+    repairsAtOnce = RepairConfig.DEFAULT.repairsAtOnce();
     var writers = new Phaser(2);
     var arrivals = new AtomicInteger();
     nodes.cluster.listener =

@@ -2,7 +2,9 @@ package ninebark.storagenode;
 
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.zip.CRC32C;
 
@@ -75,5 +77,10 @@ public final class BlockChecksums {
   @Override
   public int hashCode() {
     return Arrays.hashCode(checksums);
+  }
+
+  /** Returns the CRC32C of a text in UTF-8, as eight hexadecimal digits. */
+  public static String hexCrc(String text) {
+    return HexFormat.of().toHexDigits(crc(StandardCharsets.UTF_8.encode(text)));
   }
 }

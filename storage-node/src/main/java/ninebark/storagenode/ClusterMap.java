@@ -131,16 +131,15 @@ public record ClusterMap(
   }
 
   /**
-   * Returns true if a single server with several drives has chosen more parity for all uploads than
-   * a scheme has, as after a cancelled drain.
+   * Returns true if a single server with several drives gives all uploads more parity than a scheme
+   * has, as after a cancelled drain.
+   *
+   * @param uploads the schemes of the storage classes. They differ from the chosen codes if the
+   *     configuration names a scheme
    */
-  public boolean isWeakerThanChosen(Scheme scheme) {
-    return codes.filter(ChosenCodes::isOfSingleServer).stream()
-                .flatMap(chosen -> chosen.byClass().values().stream())
-                .mapToInt(one -> one.upload().m())
-                .min()
-                .orElse(0)
-            > scheme.m()
+  public boolean isWeakerThanUploads(Scheme scheme, List<Scheme> uploads) {
+    return uploads.stream().mapToInt(Scheme::m).min().orElse(0) > scheme.m()
+        && domains().isSingleServer()
         && domains().drives().size() > 1;
   }
 

@@ -9,8 +9,4 @@ public final class ShardDamagedException extends IOException {
   public ShardDamagedException(String message) {
     super(message);
   }
-
-  public ShardDamagedException(String message, Throwable cause) {
-    super(message, cause);
-  }
 }

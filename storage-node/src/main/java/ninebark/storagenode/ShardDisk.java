@@ -119,7 +119,8 @@ public interface ShardDisk extends AutoCloseable {
   /**
    * Announces that these ranges and the labels of their shards are about to be read. A hard disk
    * then loads neighbouring ranges together, so that they share one seek. It is only a hint: the
-   * call does not wait for the drive and never fails, and any disk may ignore it.
+   * call does not wait for the drive and never fails, and any disk may ignore it. Long ranges are
+   * expected to be read soon and only once, so later hints evict them from the page cache.
    */
   default void prefetch(List<ShardRange> ranges) {}
 

@@ -77,6 +77,16 @@ public abstract class BenchDrives implements Callable<Integer> {
   private ByteSize data;
 
   @Option(
+      names = "--slowdown",
+      paramLabel = "FACTOR",
+      defaultValue = "1",
+      description =
+          "Run the drives and the clock of the rows 1 to 9 times slower, which shows the limit of"
+              + " the drives on a machine with few cores. 0 leaves the model out, which shows the"
+              + " limit of the processor (default: ${DEFAULT-VALUE}).")
+  private int slowdown;
+
+  @Option(
       names = "--turnovers",
       paramLabel = "COUNT",
       description =
@@ -104,6 +114,7 @@ public abstract class BenchDrives implements Callable<Integer> {
         builds.stream()
             .allMatch(jar -> Files.isRegularFile(jar) && jar.toString().endsWith(".jar")),
         "--build: found no jar, expected a file such as deploy/target/ninebark.jar");
+    require(slowdown >= 0 && slowdown <= 9, "--slowdown: expected a factor from 0 to 9");
     require(!Files.exists(folder), "--dir: found an existing folder, expected a new one");
     require(
         turnovers.isEmpty() || (turnovers.get() >= 2 && builds.isEmpty() && data.bytes() >= 500e6),
@@ -117,7 +128,7 @@ public abstract class BenchDrives implements Callable<Integer> {
             ? List.of(Optional.<Path>empty())
             : builds.stream().map(jar -> Optional.of(jar.toAbsolutePath())).toList();
     var columns = new ArrayList<Map<String, String>>();
-    try (var drives = new ModelledDrives(root)) {
+    try (var drives = new ModelledDrives(root, slowdown)) {
       Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(drives)));
       // Rebalancing adds one drive.
       drives.mount(DriveRun.DRIVES + 1, DRIVE_BYTES);

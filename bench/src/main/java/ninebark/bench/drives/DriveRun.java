@@ -52,13 +52,11 @@ final class DriveRun {
 
   private static final List<String> SIZES = List.of("64k", "256k", "1m", "16m");
 
-  /**
-   * With {@link #FIXED_CODE}, these objects have shards of 100 KiB, 1.6 MiB and 3.8 MiB. A large
-   * upload that finds no memory for a pack has shards of 0.8 MiB instead.
-   */
+  /** With {@link #FIXED_CODE}, these objects have shards of 100 KiB, 1.6 MiB and 3.8 MiB. */
   private static final List<String> REBUILT_SIZES = List.of("500k", "8m", "19m");
 
-  private static final String FIXED_CODE = "classes: {STANDARD: {scheme: \"RS(5,3)\"}}\n";
+  private static final String FIXED_CODE =
+      "classes: {STANDARD: {scheme: \"RS(5,3)\"}}\nstripes: {pack-memory-bytes: 128 MiB}\n";
   private static final int MEASURED_REQUESTS = 600;
   private static final int MEASURED_SECONDS = 10;
   private static final int MAX_OBJECTS = 4096;
@@ -179,30 +177,38 @@ final class DriveRun {
     var objects = objects("STANDARD", size, dataBytes);
     if (wants("rebuild-(turned-)?" + size)) {
       createStore(DRIVES, NO_GRACE + FIXED_CODE);
-      clients().send(objects.puts());
+      upload(objects, objects.puts());
       settle();
       measureRebuild("rebuild-" + size, replaceDrive(DRIVES - 1), Optional.empty());
     }
     if (wants("rebuild-turned-" + size)) {
       // One source has been rebuilt itself, and all have holes.
-      settle();
       drives.setDelays(false);
       var random = new Random(1);
       for (int half = 0; half < 2; half++) {
-        clients().send(objects.puts().stream().filter(_ -> random.nextBoolean()).toList());
+        upload(objects, objects.puts().stream().filter(_ -> random.nextBoolean()).toList());
       }
       settle();
       measureRebuild("rebuild-turned-" + size, replaceDrive(DRIVES - 2), Optional.empty());
     }
     if (wants("rebuild-spread-" + size)) {
       createStore(DRIVES + 1, NO_SCRUB + FIXED_CODE);
-      clients().send(objects.puts());
+      upload(objects, objects.puts());
       settle();
       var loss = loss(DRIVES);
       var disk = drives.mountPoints().get(DRIVES);
       await("the release of a disk", () -> server().release(disk));
       server().fail(disk);
       measureRebuild("rebuild-spread-" + size, loss, Optional.empty());
+    }
+  }
+
+  /** Sends few large objects at once, because those without memory for a pack get short shards. */
+  private void upload(ObjectSet objects, List<Request> puts)
+      throws IOException, InterruptedException {
+    int atOnce = objects.objectBytes() > 1 << 20 ? 3 : puts.size();
+    for (int from = 0; from < puts.size(); from += atOnce) {
+      clients().send(puts.subList(from, Math.min(puts.size(), from + atOnce)));
     }
   }
 
@@ -219,7 +225,9 @@ final class DriveRun {
     var disk = drives.mountPoints().get(drive);
     await("the release of a disk", () -> server().release(disk));
     drives.evict();
+    drives.setDelays(false);
     drives.erase(disk);
+    drives.setDelays(true);
     return loss;
   }
 
@@ -230,32 +238,55 @@ final class DriveRun {
         .reduce(Duration.ZERO, Duration::plus);
   }
 
+  /** The state of a rebuild just after a write. */
+  private record Progress(long rebuiltBytes, DriveWork work) {}
+
+  /**
+   * Without clients, leaves out the first quarter, in which batches grow and code is compiled,
+   * because a real rebuild takes hours.
+   */
   private void measureRebuild(String row, Loss loss, Optional<SteadyReads> reads)
       throws IOException, InterruptedException {
-    var start = reads.isPresent() ? readUntilWritten(reads.get()) : awaitReading();
     var slowdown = new DoubleSummaryStatistics();
+    Step meanwhile =
+        reads.isPresent()
+            ? () -> slowdown.accept(reads.get().round(clients()))
+            : () -> Thread.sleep(POLL_INTERVAL);
+    var start = reads.isPresent() ? readUntilWritten(reads.get()) : awaitReading();
+    var first =
+        reads.isPresent()
+            ? new Progress(0, start)
+            : awaitRebuilt(loss, loss.lostBytes / 4, meanwhile);
     var cpuBefore = serverCpuTime();
-    long rebuiltBytes;
-    DriveWork work;
-    do {
-      if (reads.isPresent()) {
-        slowdown.accept(reads.get().round(clients()));
-      } else {
-        Thread.sleep(POLL_INTERVAL);
-      }
+    var last = awaitRebuilt(loss, loss.lostBytes / 100 * 98, meanwhile);
+    long bytes = last.rebuiltBytes - first.rebuiltBytes;
+    report(
+        row,
+        bytes <= 0
+            ? "too short to measure; raise --bytes"
+            : last.work.since(first.work).asRebuild(bytes, serverCpuTime().minus(cpuBefore))
+                + (reads.isPresent() ? describe(slowdown) : ""));
+  }
+
+  private Progress awaitRebuilt(Loss loss, long leastBytes, Step meanwhile)
+      throws IOException, InterruptedException {
+    var deadline = Deadline.after(TIMEOUT);
+    while (!deadline.left().isZero()) {
+      meanwhile.run();
       var held = server().heldBytes();
-      rebuiltBytes =
+      double seconds = drives.seconds();
+      long bytes =
           drives.mountPoints().stream()
                   .limit(DRIVES)
                   .mapToLong(disk -> held.getOrDefault(disk, 0L))
                   .sum()
               - loss.keptBytes;
-      work = drives.work().since(start);
-    } while (rebuiltBytes < loss.lostBytes * 0.98 && work.seconds() < 2 * MEASURED_SECONDS);
-    report(
-        row,
-        work.asRebuild(rebuiltBytes, serverCpuTime().minus(cpuBefore))
-            + (reads.isPresent() ? describe(slowdown) : ""));
+      if (bytes >= leastBytes) {
+        // A busy drive reports its counters late.
+        return new Progress(bytes, new DriveWork(seconds, drives.work().drives()));
+      }
+    }
+    throw timeout("a rebuild");
   }
 
   private void measureSpace() throws IOException, InterruptedException {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The counters of all modelled drives at one time, or their growth between two times. */
 record DriveWork(double seconds, List<Counters> drives) {
@@ -18,6 +19,12 @@ record DriveWork(double seconds, List<Counters> drives) {
           Long.parseLong(words[5]),
           Long.parseLong(words[7]),
           Double.parseDouble(words[9]));
+    }
+
+    /** Parses the file {@code stat} of a block device, which counts no seeks. */
+    static Counters ofLinux(String line) {
+      var fields = Stream.of(line.strip().split(" +", -1)).mapToLong(Long::parseLong).toArray();
+      return new Counters(0, fields[15], fields[2] * 512, fields[6] * 512, fields[9] / 1e3);
     }
 
     private Counters since(Counters start) {
@@ -73,15 +80,14 @@ record DriveWork(double seconds, List<Counters> drives) {
         count * objectBytes / 1e6 / seconds);
   }
 
-  /** Describes a rebuild by the time of its busiest drive, by the clock and by CPU time. */
+  /** Describes a rebuild by the clock, by the time of its busiest drive and by CPU time. */
   String asRebuild(long rebuiltBytes, Duration cpuTime) {
     double busiest = drives.stream().mapToDouble(Counters::busySeconds).max().orElseThrow();
     return String.format(
         Locale.ROOT,
-        "**%.1f MB/s** of the busiest drive, which is %.0f %% busy; %.1f MB/s by the clock; %.1f CPU s per GB",
-        rebuiltBytes / 1e6 / busiest,
-        100 * busiest / seconds,
+        "**%.0f MB/s** by the clock; the busiest drive is %.0f %% busy; %.1f CPU s per GB",
         rebuiltBytes / 1e6 / seconds,
+        100 * busiest / seconds,
         (double) cpuTime.toNanos() / rebuiltBytes);
   }
 }

@@ -40,6 +40,8 @@ final class ModelledDrives implements AutoCloseable {
       LinuxCall.find("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
 
   private final Path folder;
+  private final int slowdown;
+  private final List<Path> plainDevices = new ArrayList<>();
   private final List<Path> models = new ArrayList<>();
   private final List<Path> mountPoints = new ArrayList<>();
 
@@ -47,7 +49,16 @@ final class ModelledDrives implements AutoCloseable {
   private final Deque<List<Object>> undo = new ConcurrentLinkedDeque<>();
 
   ModelledDrives(Path folder) {
+    this(folder, 1);
+  }
+
+  /**
+   * @param slowdown the factor by which the drives and their clock are slower than real time. With
+   *     0, the drives are plain loop devices, which have no delays and take little CPU time
+   */
+  ModelledDrives(Path folder, int slowdown) {
     this.folder = folder;
+    this.slowdown = slowdown;
   }
 
   void mount(int count, long bytesEach) throws IOException {
@@ -68,20 +79,34 @@ final class ModelledDrives implements AutoCloseable {
       var mountPoint = Files.createDirectory(folder.resolve("d" + number));
       run("truncate", "-s", bytesEach, image);
       run("mkfs.xfs", "-q", image);
-      run("nice", "-n", "-15", program, image, model);
-      undo.push(List.of("umount", "--lazy", model));
-      var device = Path.of(run("losetup", "--find", "--show", model.resolve("disk")));
+      if (slowdown > 0) {
+        run("nice", "-n", "-15", program, image, model);
+        undo.push(List.of("umount", "--lazy", model));
+        models.add(model);
+      }
+      var device =
+          slowdown > 0
+              ? run("losetup", "--find", "--show", model.resolve("disk"))
+              : run("losetup", "--find", "--show", "--direct-io=on", "--sector-size=512", image);
       undo.push(List.of("losetup", "--detach", device));
-      Files.writeString(Path.of("/sys/block/" + device.getFileName(), "queue/rotational"), "1");
+      var attributes = Path.of("/sys/block").resolve(Path.of(device).getFileName());
+      Files.writeString(attributes.resolve("queue/rotational"), "1");
+      if (slowdown == 0) {
+        plainDevices.add(attributes);
+      }
       run("mount", "-o", "noatime,discard", device, mountPoint);
       undo.push(List.of("umount", "--lazy", mountPoint));
-      models.add(model);
       mountPoints.add(mountPoint);
     }
   }
 
   List<Path> mountPoints() {
     return List.copyOf(mountPoints);
+  }
+
+  /** Returns the time on the clock of the drives. */
+  double seconds() {
+    return System.nanoTime() / 1e9 / Math.max(1, slowdown);
   }
 
   DriveWork work() throws IOException {
@@ -91,13 +116,17 @@ final class ModelledDrives implements AutoCloseable {
         counters.add(DriveWork.Counters.parse(lines.readLine()));
       }
     }
-    return new DriveWork(System.nanoTime() / 1e9, counters);
+    for (var device : plainDevices) {
+      counters.add(DriveWork.Counters.ofLinux(Files.readString(device.resolve("stat"))));
+    }
+    return new DriveWork(seconds(), counters);
   }
 
   /** Sets whether the drives take their time. Without delays, a measurement is prepared sooner. */
   void setDelays(boolean on) throws IOException {
     for (var model : models) {
-      Files.writeString(model.resolve("counters"), on ? "1" : "0", StandardOpenOption.WRITE);
+      Files.writeString(
+          model.resolve("counters"), String.valueOf(on ? slowdown : 0), StandardOpenOption.WRITE);
     }
   }
 

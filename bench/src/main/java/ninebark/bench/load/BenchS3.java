@@ -1,7 +1,6 @@
 package ninebark.bench.load;
 
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,33 +59,13 @@ public class BenchS3 implements Callable<Integer> {
 
   private final CeilingSource ceilingSource;
   private final Map<String, String> environment;
-  private final Optional<PrintStream> log;
 
   /**
    * @param environment environment variables with the keys of the store
    */
   public BenchS3(CeilingSource ceilingSource, Map<String, String> environment) {
-    this(ceilingSource, environment, Optional.empty());
-  }
-
-  /** Creates a load for another benchmark. Its summary and its errors go to the log. */
-  public BenchS3(Map<String, String> environment, PrintStream log) {
-    this(_ -> List.of(), environment, Optional.of(log));
-  }
-
-  private BenchS3(
-      CeilingSource ceilingSource, Map<String, String> environment, Optional<PrintStream> log) {
     this.ceilingSource = ceilingSource;
     this.environment = Map.copyOf(environment);
-    this.log = log;
-  }
-
-  private PrintStream out() {
-    return log.orElse(System.out);
-  }
-
-  private PrintStream err() {
-    return log.orElse(System.err);
   }
 
   private static final Set<String> NOT_REPORTED =
@@ -304,7 +283,7 @@ public class BenchS3 implements Callable<Integer> {
         var progress = Progress.standard()) {
       return measure(transport, signer, ceilings, progress);
     } catch (SetUpException cannotBegin) {
-      err().println("ninebark bench: " + cannotBegin.getMessage());
+      System.err.println("ninebark bench: " + cannotBegin.getMessage());
       return SET_UP_FAILED;
     }
   }
@@ -374,11 +353,10 @@ public class BenchS3 implements Callable<Integer> {
       }
       if (workload == Workload.VERSIONED) {
         if (!bucket.isCreated()) {
-          err()
-              .println(
-                  ("ninebark bench: this turns on versioning in the bucket %s, and leaves it on."
-                          + " Deleted and overwritten objects then keep their space.")
-                      .formatted(bucketName));
+          System.err.println(
+              ("ninebark bench: this turns on versioning in the bucket %s, and leaves it on."
+                      + " Deleted and overwritten objects then keep their space.")
+                  .formatted(bucketName));
         }
         bucket.enableVersioning();
       }
@@ -481,7 +459,7 @@ public class BenchS3 implements Callable<Integer> {
     try {
       bucket.cleanUp(workload == Workload.VERSIONED, plan.nextNew().get());
     } catch (SetUpException left) {
-      err().println("ninebark bench: clean-up incomplete: " + left.getMessage());
+      System.err.println("ninebark bench: clean-up incomplete: " + left.getMessage());
     }
   }
 
@@ -511,30 +489,28 @@ public class BenchS3 implements Callable<Integer> {
             BenchHost.current(),
             ceilings,
             runs.stream().map(LoadRun.Ended::run).toList());
-    out()
-        .println(
-            "%s of %s at %s, %s clients, %s, payload %s"
-                .formatted(
-                    workload,
-                    sizes,
-                    endpoint,
-                    concurrency,
-                    rate.map(r -> "open loop at " + r + "/s").orElse("closed loop"),
-                    payloadMode));
-    Summary.print(report, out());
+    System.out.println(
+        "%s of %s at %s, %s clients, %s, payload %s"
+            .formatted(
+                workload,
+                sizes,
+                endpoint,
+                concurrency,
+                rate.map(r -> "open loop at " + r + "/s").orElse("closed loop"),
+                payloadMode));
+    Summary.print(report, System.out);
     if (json.isPresent()) {
       report.write(json.get());
     }
     int code = 0;
     for (var run : runs) {
       if (run.abortReason().isPresent()) {
-        err()
-            .println(
-                "ninebark bench: stopped, because all requests fail: " + run.abortReason().get());
+        System.err.println(
+            "ninebark bench: stopped, because all requests fail: " + run.abortReason().get());
         code = Math.max(code, SOME_FAILED);
       }
       if (run.corruption().isPresent()) {
-        err().println("ninebark bench: WRONG DATA: " + run.corruption().get());
+        System.err.println("ninebark bench: WRONG DATA: " + run.corruption().get());
         code = WRONG_BYTES;
       } else if (!run.run().errors().isEmpty()) {
         code = Math.max(code, SOME_FAILED);

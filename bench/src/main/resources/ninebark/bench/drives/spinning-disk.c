@@ -2,7 +2,7 @@
  *
  *   spinning-disk IMAGE MOUNTPOINT     MOUNTPOINT/disk has the bytes of IMAGE, MOUNTPOINT/counters what was asked of it
  *
- * Writing 0 to the counters turns the delays off, writing 1 turns them on again.
+ * A digit that is written to the counters multiplies all delays: 0 turns them off, 1 is real time, and more is slow motion.
  *
  * One request at a time. A read elsewhere than the last one costs a seek. Writes go to a cache of 64 MiB; a flush, or a
  * full cache, writes it in the order of the addresses, with a short seek for each separate place, and takes one rotation at least.
@@ -30,16 +30,25 @@ static off_t size, head;
 static double owed, busy;
 static long seeks, flushes, bytes_read, bytes_written;
 
-/* Short times add up until they are worth a sleep; a sleep that took too long is credited. */
+static double now(void) {
+  struct timespec time;
+  clock_gettime(CLOCK_MONOTONIC, &time);
+  return time.tv_sec + time.tv_nsec / 1e9;
+}
+
+/* Sleeping and accessing the image both count towards the time of the drive. */
+static void credit(double since) {
+  owed -= now() - since;
+  if (owed < -0.05 * delays) owed = -0.05 * delays;
+}
+
+/* Short times add up until they are worth a sleep. */
 static void spend(double seconds) {
   busy += seconds;
-  if (!delays || (owed += seconds) < 0.002) return;
-  struct timespec before, after;
-  clock_gettime(CLOCK_MONOTONIC, &before);
+  if (!delays || (owed += delays * seconds) < 0.002) return;
+  double before = now();
   usleep(owed * 1e6);
-  clock_gettime(CLOCK_MONOTONIC, &after);
-  owed -= after.tv_sec - before.tv_sec + (after.tv_nsec - before.tv_nsec) / 1e9;
-  if (owed < -0.05) owed = -0.05;
+  credit(before);
 }
 
 static int by_address(const void *a, const void *b) {
@@ -70,17 +79,21 @@ static int disk_read(const char *path, char *buffer, size_t length, off_t offset
   int far = llabs(offset - head) > NEAR;
   seeks += far, bytes_read += length, head = offset + length;
   spend(far * SEEK + length / BYTES_PER_SECOND);
+  double before = now();
   ssize_t done = pread(image, buffer, length, offset);
+  credit(before);
   return done < 0 ? -errno : done;
 }
 
 static int disk_write(const char *path, const char *buffer, size_t length, off_t offset, struct fuse_file_info *file) {
-  if (path[1] == 'c') return delays = buffer[0] == '1', length;
+  if (path[1] == 'c') return delays = buffer[0] - '0', length;
   if (cached_count && cached[cached_count - 1].to == offset) cached[cached_count - 1].to += length;
   else cached[cached_count++] = (Range) {offset, offset + length};
   cached_bytes += length, bytes_written += length;
   if (cached_bytes >= CACHE_BYTES || cached_count == CACHE_WRITES) write_cache();
+  double before = now();
   ssize_t done = pwrite(image, buffer, length, offset);
+  credit(before);
   return done < 0 ? -errno : done;
 }
 

@@ -132,7 +132,7 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
             .filter(
                 group ->
                     !Collections.disjoint(map.draining(), group.disks())
-                        || map.isWeakerThanChosen(group.scheme()))
+                        || map.isWeakerThanUploads(group.scheme(), classes.uploadSchemes()))
             .map(PlacementGroup::scheme)
             .collect(Collectors.toSet());
     return unused.stream().filter(group -> inTheWay.contains(group.scheme())).toList();

@@ -180,7 +180,7 @@ public record JoinOptions(
         Optional.empty());
   }
 
-  private static String hostName() throws IOException {
+  public static String hostName() throws IOException {
     var file = Path.of("/proc/sys/kernel/hostname");
     return Files.isReadable(file) ? Files.readString(file).strip() : "";
   }

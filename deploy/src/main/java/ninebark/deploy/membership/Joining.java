@@ -1,7 +1,6 @@
 package ninebark.deploy.membership;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -21,6 +20,7 @@ import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.StoreTooOldException;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
@@ -426,12 +426,7 @@ public final class Joining implements MemberPort.Handler {
   }
 
   private static void pause(Duration time) throws IOException {
-    try {
-      Thread.sleep(time);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for the other machines");
-    }
+    Interruptibly.sleep(time, "interrupted while waiting for the other machines");
   }
 
   @Override

@@ -14,8 +14,9 @@ import ninebark.storagenode.trust.ProcessRole;
 import ninebark.storagenode.wire.StorageNodes;
 
 /**
- * Collects the {@link Links} of a cluster when an operator wants to see them. It asks the other
- * members directly, because a broken link may keep them from the index.
+ * Collects the {@link Links} of a cluster when an operator wants to see them, or a machine seems to
+ * be offline. It asks the other members directly, because a broken link may keep them from the
+ * index.
  *
  * <p>Threads: safe.
  */
@@ -24,9 +25,6 @@ public final class LinkSurvey {
   public static final String REQUEST = "links";
 
   private static final Duration TIMEOUT = Duration.ofMillis(1500);
-
-  /** The most machines at either end of the links. Beyond that, one machine represents each AZ. */
-  private static final int MAX_MACHINES = 9;
 
   private final MembershipFile file;
   private final StorageNodes nodes;
@@ -69,13 +67,21 @@ public final class LinkSurvey {
             .toList();
     var azs = new HashSet<String>();
     return wanted.stream()
-        .filter(one -> wanted.size() <= MAX_MACHINES || azs.add(one.az()))
-        .limit(MAX_MACHINES);
+        .filter(one -> wanted.size() <= Links.MAX_MACHINES || azs.add(one.az()))
+        .limit(Links.MAX_MACHINES);
   }
 
   private List<Links.Link> askOthers() {
+    // The link to such a machine is known to be down, and a request would only wait for its
+    // timeout.
+    var unreached =
+        nodes.contacts().stream()
+            .filter(contact -> contact.roundTrip().isEmpty())
+            .map(StorageNodes.Contact::node)
+            .toList();
+    var asked = sample(Machine::holdsKeys).filter(one -> !unreached.contains(one.name())).toList();
     return new MemberSurvey(file)
-        .ask(sample(Machine::holdsKeys).toList(), REQUEST, TIMEOUT, Links.class).values().stream()
+        .ask(asked, REQUEST, TIMEOUT, Links.class).values().stream()
             .flatMap(links -> links.all().stream())
             .toList();
   }

@@ -1,7 +1,6 @@
 package ninebark.deploy.membership;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,6 +16,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -216,8 +216,7 @@ final class ListExchange {
         }
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while asking the other members");
+      throw Interruptibly.failure("interrupted while asking the other members");
     }
     return replies;
   }

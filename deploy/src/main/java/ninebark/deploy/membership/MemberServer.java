@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.config.NinebarkConfig;
@@ -49,6 +50,7 @@ public final class MemberServer implements AutoCloseable {
   private volatile Optional<MembershipFile> file = Optional.empty();
   private volatile Optional<Admission> admission = Optional.empty();
   private volatile Runnable onSurvey = () -> {};
+  private volatile Consumer<Machine> onPlannedStop = _ -> {};
   private final Map<String, Function<String, Record>> topics = new ConcurrentHashMap<>();
 
   /** A token, and the machine that honours it. */
@@ -127,6 +129,11 @@ public final class MemberServer implements AutoCloseable {
   /** Sets the action that follows each question of a {@link ListSurvey}. */
   void onSurvey(Runnable action) {
     onSurvey = action;
+  }
+
+  /** Sets the action that follows {@link MemberSurvey#announceStop} of a member. */
+  public void onPlannedStop(Consumer<Machine> action) {
+    onPlannedStop = action;
   }
 
   private void openSingle(JoinOptions own) throws IOException {
@@ -277,6 +284,10 @@ public final class MemberServer implements AutoCloseable {
       var known = member.get().machines().withKey(key).filter(one -> !one.isRemoved());
       if (known.isEmpty()) {
         return replyToOutsider(key);
+      }
+      if (request.equals(MemberSurvey.STOPPING)) {
+        onPlannedStop.accept(known.get());
+        return MemberReply.list(member.get().authoritativeList());
       }
       if (request.isEmpty()) {
         onSurvey.run();

@@ -13,6 +13,7 @@ import ninebark.gateway.services.admin.AdminJson;
 import ninebark.lifecycle.garbage.GarbageSurvey;
 import ninebark.lifecycle.garbage.GarbageUsers;
 import ninebark.metadata.Index;
+import ninebark.metadata.raft.client.DemandExchange;
 import ninebark.storagenode.trust.ProcessRole;
 
 /**
@@ -24,8 +25,11 @@ import ninebark.storagenode.trust.ProcessRole;
  * <p>Threads: safe.
  */
 public record MemberSurvey(MembershipFile file) {
+  static final String STOPPING = "stopping";
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
   private static final String GARBAGE = "garbage";
-  private static final Duration GARBAGE_TIMEOUT = Duration.ofSeconds(5);
+  private static final String DEMAND = "demand";
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /** Returns the replies that arrive in time. This machine itself is not asked. */
   public <R> Map<Machine, R> ask(
@@ -54,6 +58,19 @@ public record MemberSurvey(MembershipFile file) {
     return replies;
   }
 
+  /** Tells the gateways that this machine has stopped as planned, so that they send no alert. */
+  public void announceStop() {
+    var gateways = file.get().machines().members(ProcessRole.GATEWAY);
+    try {
+      // The look-up of a host name cannot be interrupted, and must not delay the stop.
+      var _ =
+          Thread.startVirtualThread(() -> ask(gateways, STOPPING, STOP_TIMEOUT, MemberReply.class))
+              .join(STOP_TIMEOUT);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   private boolean isSelf(Machine member) {
     return member.key().equals(file.get().self().key());
   }
@@ -61,6 +78,25 @@ public record MemberSurvey(MembershipFile file) {
   /** Lets the users of deleted data in this process answer {@link #askGarbageUsers}. */
   public static void answerWith(MemberServer server, GarbageUsers users) {
     server.answer(GARBAGE, json -> users.answer(AdminJson.read(json, GarbageUsers.Question.class)));
+  }
+
+  /** Lets this process follow {@link #announceDemand}. */
+  public static void answerWith(MemberServer server, DemandExchange demand) {
+    server.answer(
+        DEMAND,
+        _ -> {
+          demand.exchangeNow();
+          return MemberReply.list(new Machines(List.of()));
+        });
+  }
+
+  /** Tells the gateways without a replica that the cluster has woken, and does not wait. */
+  public void announceDemand() {
+    var gateways =
+        file.get().machines().members(ProcessRole.GATEWAY).stream()
+            .filter(one -> !one.has(ProcessRole.INDEX))
+            .toList();
+    Thread.startVirtualThread(() -> ask(gateways, DEMAND, TIMEOUT, MemberReply.class));
   }
 
   /** Asks the other members which deleted data they use. */
@@ -72,7 +108,7 @@ public record MemberSurvey(MembershipFile file) {
         ask(
             list.members().stream().filter(Machine::holdsKeys).toList(),
             GARBAGE + "\n" + AdminJson.write(question),
-            GARBAGE_TIMEOUT,
+            TIMEOUT,
             GarbageUsers.Answer.class);
     answers.values().removeIf(answer -> !question.round().equals(answer.round()));
     return new GarbageSurvey.Answers(

@@ -1,24 +1,22 @@
 package ninebark.deploy.membership;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.PrivateFile;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.BlockChecksums;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Folders;
@@ -272,8 +270,6 @@ public record Membership(
   }
 
   private static String withChecksum(String text) {
-    var crc = new CRC32C();
-    crc.update(text.getBytes(StandardCharsets.UTF_8));
-    return text + CHECKSUM + HexFormat.of().toHexDigits((int) crc.getValue()) + "\n";
+    return text + CHECKSUM + BlockChecksums.hexCrc(text) + "\n";
   }
 }

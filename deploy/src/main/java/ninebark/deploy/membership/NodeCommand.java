@@ -118,7 +118,10 @@ public final class NodeCommand extends CommandGroup {
 
   @Command(
       name = "invite",
-      description = "Print a token with which a new machine joins this server or its cluster.")
+      description = {
+        "Print a token with which a new machine joins this server or its cluster.",
+        "If the data cannot survive the loss of a machine yet, the join re-encodes all of it."
+      })
   int invite(@Mixin InviteOptions options, @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     return server.print(

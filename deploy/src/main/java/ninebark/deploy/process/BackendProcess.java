@@ -80,9 +80,7 @@ public final class BackendProcess implements ServerProcess {
     var voter = backend.flatMap(MemberBackend::voter);
     resources.workers().bind(meters);
     var root = place.folder().root();
-    var space =
-        new SpaceMeter(
-            root, disks, () -> config.disk().sleep() && resources.activity().isResting());
+    var space = new SpaceMeter(root, disks, resources.activity()::isAsleep);
     place.memberServer().answer(MachineSpace.TOPIC, _ -> space.measure());
     var reads = backend.map(present -> new ReadProbe(present.index(), Optional::empty));
     admin =
@@ -148,15 +146,10 @@ public final class BackendProcess implements ServerProcess {
         });
   }
 
-  public String startupText() {
-    var text =
-        new StringBuilder(
-            "Ninebark is ready. This machine has no gateway, so run commands such as 'ninebark status' on one that has.\n\n");
+  public String startupText(Duration startTime) {
+    var text = new StringBuilder(StartupText.headline(startTime));
     var self = place.member().self();
-    StartupText.line(
-        text,
-        "machine",
-        "%s in %s, at %s".formatted(self.name(), self.az(), HostPort.format(self.address())));
+    StartupText.machine(text, self);
     StartupText.line(text, "roles", ProcessRole.describe(self.roles()));
     disks.ifPresent(
         own ->
@@ -170,6 +163,10 @@ public final class BackendProcess implements ServerProcess {
         "%s://%s/metrics"
             .formatted(
                 config.tls().isEmpty() ? "http" : "https", HostPort.format(admin.address())));
+    StartupText.line(
+        text,
+        "next step",
+        "run 'ninebark status' on a machine with a gateway, which this machine lacks");
     return text.toString();
   }
 
@@ -188,5 +185,6 @@ public final class BackendProcess implements ServerProcess {
     backend.ifPresent(MemberBackend::resign);
     backend.ifPresent(MemberBackend::beginClosing);
     inputs.resources().close();
+    new MemberSurvey(place.member().file()).announceStop();
   }
 }

@@ -15,6 +15,8 @@ import ninebark.deploy.membership.MapChanges;
 import ninebark.deploy.membership.Member;
 import ninebark.deploy.membership.MemberClasses;
 import ninebark.deploy.membership.MemberMap;
+import ninebark.deploy.membership.MemberSurvey;
+import ninebark.deploy.membership.VoterSurvey;
 import ninebark.deploy.membership.VoterUpkeep;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.JoiningDisks;
@@ -117,6 +119,7 @@ final class MemberBackend implements StoreBackend {
         resources.add(
             replicas.index(replica, inputs.clock(), inputs.meters(), resources.activity()));
     indexVoters = resources.add(replicas.voters());
+    VoterSurvey.answerWith(place.memberServer(), indexVoters);
     var peers =
         new IndexPeers(inputs.name(), indexVoters, () -> member.machines().replicas(), replica);
     time =
@@ -125,9 +128,17 @@ final class MemberBackend implements StoreBackend {
                 inputs.clock(), index, Optional.of(peers), inputs.config().timekeeping()),
             folder.index());
     awaitIndex(folder);
-    resources
-        .add(new DemandExchange(index, indexVoters.client(), peers.listed(), inputs.name()))
-        .start();
+    var survey = new MemberSurvey(member.file());
+    var demand =
+        resources.add(
+            new DemandExchange(
+                index,
+                indexVoters.client(),
+                peers.listed(),
+                inputs.name(),
+                survey::announceDemand));
+    MemberSurvey.answerWith(place.memberServer(), demand);
+    demand.start();
     time.start();
     if (replica.isEmpty()) {
       // A replica checks this itself.

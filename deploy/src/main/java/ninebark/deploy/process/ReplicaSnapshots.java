@@ -147,7 +147,7 @@ final class ReplicaSnapshots {
     }
 
     @Override
-    public Optional<Long> changeCount() throws IOException {
+    public Optional<IndexSnapshots.Changes> changeCount() throws IOException {
       return source.changeCount();
     }
 

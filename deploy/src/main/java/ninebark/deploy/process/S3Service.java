@@ -10,7 +10,6 @@ import ninebark.gateway.Gateway;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.http.ServerCertificates;
-import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.remote.replication.IdentityReplication;
 import ninebark.gateway.remote.replication.Replication;
@@ -35,7 +34,6 @@ final class S3Service {
       Store.Inputs inputs,
       StoreWorkers workers,
       Optional<ServerCertificates> certificates,
-      Md5.Source md5,
       AuditLog audit,
       Supplier<Duration> drainTimeout)
       throws IOException {
@@ -56,7 +54,6 @@ final class S3Service {
                 new TracedIndex(core.index()),
                 workers.stripes,
                 core.classes(),
-                md5,
                 config.lifecycle().day(),
                 Replication::test,
                 inputs.random(),

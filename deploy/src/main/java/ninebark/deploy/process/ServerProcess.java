@@ -42,6 +42,7 @@ public sealed interface ServerProcess extends AutoCloseable permits Store, Backe
     RecentLog.keep();
     var resources = new OpenResources();
     resources.allowSpinUp(config.disk().spinUpTime());
+    resources.activity().letDrivesSleep(config.disk().sleep());
     try {
       var meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
       resources.add(meters::close);
@@ -63,7 +64,7 @@ public sealed interface ServerProcess extends AutoCloseable permits Store, Backe
         return place instanceof StorePlace.InCluster inCluster
                 && !inCluster.member().self().has(ProcessRole.GATEWAY)
             ? new BackendProcess(inputs, inCluster, panic)
-            : new Store(inputs, place, panic);
+            : Store.open(inputs, place, panic);
       } catch (IOException | ConfigException | RuntimeException failure) {
         loan.close();
         throw failure;

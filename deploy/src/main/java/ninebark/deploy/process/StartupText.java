@@ -5,13 +5,20 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.stream.Collectors;
+import ninebark.deploy.admin.status.Finding;
+import ninebark.deploy.admin.status.StatusSummary;
+import ninebark.deploy.admin.status.StatusView;
+import ninebark.deploy.membership.Machine;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.credentials.RootCredentials;
+import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.http.ServerCertificates;
 
-/** The text printed after the start: addresses, keys, and the failures that the store survives. */
+/** The text printed after the start: addresses, keys, and a summary of the status. */
 public final class StartupText {
+  private static final int MAX_FINDINGS = 4;
+  private static final String LABEL = "  %-12s  ";
+
   private StartupText() {}
 
   /**
@@ -21,64 +28,72 @@ public final class StartupText {
   public static String of(Store store, Duration startTime, boolean terminal) {
     var credentials = store.credentials();
     var endpoint = store.url(store.address());
-    var text = new StringBuilder();
-    text.append(
-        String.format(
-            Locale.ROOT, "Ninebark is ready after %.1f s.%n%n", startTime.toMillis() / 1000.0));
+    var status = store.admin.status.view(endpoint);
+    var text = new StringBuilder(headline(startTime));
     line(text, "endpoint", endpoint);
-    line(text, "access key", credentials.accessKey());
-    secret(text, store, terminal);
     line(text, "console", store.url(store.adminAddress()) + "/");
-    line(text, "metrics", store.url(store.adminAddress()) + "/metrics");
     store.websiteAddress().ifPresent(address -> line(text, "websites", store.url(address)));
-    store
-        .machine()
-        .map(
-            self ->
-                "%s in %s, at %s"
-                    .formatted(self.name(), self.az(), HostPort.format(self.address())))
-        .ifPresent(self -> line(text, "machine", self));
-    line(text, "data", store.data().root().toAbsolutePath().normalize().toString());
-    if (!store.diskFolders().isEmpty()) {
-      if (store.machine().isEmpty()) {
-        line(text, "", "(index and keys" + store.indexPlace() + ")");
-      }
-      line(
-          text,
-          "disks",
-          store.diskFolders().stream().map(Path::toString).collect(Collectors.joining(", ")));
+    line(text, "access key", credentials.accessKey());
+    line(text, "secret key", secret(store, terminal));
+    store.machine().ifPresent(self -> machine(text, self));
+    line(text, "data", store.data().root().toAbsolutePath().normalize() + store.indexPlace());
+    line(text, "usable space", new StatusSummary(status).usableSpace());
+    line(text, "may fail", new StatusSummary(status).mayFail());
+    store.unusedDisks().forEach(sentence -> wrapped(text, "unused", sentence));
+    var warnings =
+        status.findings().stream().filter(one -> one.level() != Finding.Level.OK).toList();
+    warnings.stream()
+        .limit(MAX_FINDINGS)
+        .forEach(one -> wrapped(text, one.level().name(), one.what()));
+    line(text, "next step", nextStep(store, status));
+    return text + upload(store, endpoint);
+  }
+
+  static String headline(Duration startTime) {
+    return String.format(
+        Locale.ROOT,
+        "Ninebark is ready after %.1f s (version %s).%n%n",
+        startTime.toMillis() / 1000.0,
+        Version.ofBuild());
+  }
+
+  static void machine(StringBuilder text, Machine self) {
+    line(
+        text,
+        "machine",
+        "%s in %s, at %s".formatted(self.name(), self.az(), HostPort.format(self.address())));
+  }
+
+  private static String nextStep(Store store, StatusView status) {
+    if (status.health() != Finding.Level.OK) {
+      return "run 'ninebark status', which has all findings and says what to do";
     }
-    text.append(
-        "\n  Each storage class has an erasure code, where RS(k,m) means k data and m parity"
-            + " shards.\n  These are the codes, and the failures that the healthy store survives:\n");
-    for (var sentence : store.guarantees()) {
-      text.append("  ").append(sentence).append('\n');
+    if (!store.admin.keyStatus().hasBackup()) {
+      return "save the root key with 'ninebark keys root backup FILE', and read 'ninebark status'";
     }
-    store
-        .offeredCodes()
-        .ifPresent(
-            offer -> text.append("  NOTE: %s; see 'ninebark disk codes'.%n".formatted(offer)));
-    if (store.isDrainingDataFolder()) {
-      text.append(
-          "  Older objects are moving from the data folder to the drives; 'ninebark status' shows"
-              + " what is left.\n");
-    }
-    text.append(store.nodes().isEmpty() ? drives(store) : nodes(store));
-    text.append("Upload a file:\n\n  ")
-        .append("AWS_ACCESS_KEY_ID=")
-        .append(credentials.accessKey())
-        .append(" AWS_SECRET_ACCESS_KEY=")
-        .append(
-            switch (credentials.source()) {
-              case ENVIRONMENT -> "\"$" + RootCredentials.SECRET_VARIABLE + "\"";
-              case MINIO_ENVIRONMENT -> "\"$" + RootCredentials.MINIO_SECRET_VARIABLE + "\"";
-              case WELL_KNOWN -> credentials.secretKey();
-              case FILE, GENERATED -> "\"$(sed -n 's/^secret-key=//p' '" + file(store) + "')\"";
-            })
-        .append(" AWS_DEFAULT_REGION=us-east-1 AWS_ENDPOINT_URL=")
-        .append(endpoint)
-        .append(" sh -c 'aws s3 mb s3://first; echo hello | aws s3 cp - s3://first/hello.txt'\n\n");
-    return text.toString();
+    return status.findings().isEmpty()
+        ? "none; 'ninebark status' shows the state at any time"
+        : "read the notes of 'ninebark status'";
+  }
+
+  private static String upload(Store store, String endpoint) {
+    var credentials = store.credentials();
+    var secret =
+        switch (credentials.source()) {
+          case ENVIRONMENT -> "$" + RootCredentials.SECRET_VARIABLE;
+          case MINIO_ENVIRONMENT -> "$" + RootCredentials.MINIO_SECRET_VARIABLE;
+          case WELL_KNOWN -> credentials.secretKey();
+          case FILE, GENERATED -> "$(sed -n 's/^secret-key=//p' '" + file(store) + "')";
+        };
+    return """
+
+    Upload a file in the console, or with the AWS CLI:
+      export AWS_ENDPOINT_URL=%s AWS_ACCESS_KEY_ID=%s
+      export AWS_SECRET_ACCESS_KEY="%s"
+      aws s3 mb s3://first --region us-east-1; echo hello | aws s3 cp - s3://first/hello.txt
+
+    """
+        .formatted(endpoint, credentials.accessKey(), secret);
   }
 
   /** Returns the lines by which MinIO announces that it is ready. Test set-ups wait for them. */
@@ -87,49 +102,29 @@ public final class StartupText {
         .formatted(store.url(store.address()), store.url(store.adminAddress()));
   }
 
-  private static void secret(StringBuilder text, Store store, boolean terminal) {
+  private static String secret(Store store, boolean terminal) {
     var credentials = store.credentials();
-    switch (credentials.source()) {
-      case ENVIRONMENT -> line(text, "secret key", "from " + RootCredentials.SECRET_VARIABLE);
-      case MINIO_ENVIRONMENT ->
-          line(text, "secret key", "from " + RootCredentials.MINIO_SECRET_VARIABLE);
-      case WELL_KNOWN ->
-          line(text, "secret key", credentials.secretKey() + ", the well-known default of MinIO");
-      case FILE -> line(text, "secret key", "in " + file(store) + ", readable by you only");
-      case GENERATED -> {
-        if (terminal) {
-          line(text, "secret key", credentials.secretKey());
-          line(text, "", "(shown only once; it is stored in " + file(store) + ")");
-        } else {
-          line(text, "secret key", "in " + file(store) + ", readable by you only");
-        }
-      }
-    }
+    return switch (credentials.source()) {
+      case ENVIRONMENT -> "from " + RootCredentials.SECRET_VARIABLE;
+      case MINIO_ENVIRONMENT -> "from " + RootCredentials.MINIO_SECRET_VARIABLE;
+      case WELL_KNOWN -> credentials.secretKey() + ", the well-known default of MinIO";
+      case FILE -> "in " + file(store);
+      case GENERATED ->
+          (terminal ? credentials.secretKey() + " (shown only once), saved in " : "in ")
+              + file(store);
+    };
   }
 
   private static Path file(Store store) {
     return store.credentialsFile().toAbsolutePath().normalize();
   }
 
-  private static String drives(Store store) {
-    var drives = store.domains().drives();
-    return (drives.size() == 1
-            ? "  All disks are on one drive: damaged shards are repaired, but the loss of this drive loses all data.\n"
-            : "  The disks are on " + drives.size() + " drives.\n")
-        + "  Each acknowledged write is synced to disk.\n\n";
-  }
-
-  private static String nodes(Store store) {
-    long up = store.nodes().stream().filter(node -> node.offlineReason().isEmpty()).count();
-    return String.format(
-        Locale.ROOT,
-        "  %d of %d storage nodes are online. Each acknowledged write is synced to disk.%n%n",
-        up,
-        store.nodes().size());
+  private static void wrapped(StringBuilder text, String name, String sentence) {
+    text.append(Terminal.wrap(LABEL.formatted(name), sentence));
   }
 
   static void line(StringBuilder text, String name, String value) {
-    text.append(String.format(Locale.ROOT, "  %-12s %s%n", name, value));
+    text.append(LABEL.formatted(name) + value + "\n");
   }
 
   /**

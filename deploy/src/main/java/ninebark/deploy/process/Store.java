@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import ninebark.deploy.admin.alerts.Alerter;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.membership.Machine;
 import ninebark.deploy.membership.MemberSurvey;
@@ -26,13 +27,11 @@ import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.time.ProcessClock;
 import ninebark.storagenode.Deadline;
-import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Reserve;
-import ninebark.storagenode.wire.StorageNodes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,6 +57,8 @@ public final class Store implements ServerProcess {
 
   /** Time for running requests when the store is closed. */
   private volatile Duration drainTimeout;
+
+  private volatile boolean hasFailed;
 
   /**
    * The inputs of all four parts.
@@ -112,7 +113,19 @@ public final class Store implements ServerProcess {
     throw new IOException(config.data() + ": belongs to a member of a cluster that has no gateway");
   }
 
-  Store(Inputs inputs, StorePlace place, Consumer<Throwable> panic)
+  /** Starts the parts, and sends an alert if that fails. */
+  static Store open(Inputs inputs, StorePlace place, Consumer<Throwable> panic)
+      throws IOException, ConfigException {
+    var alerter = StoreAlerts.start(inputs, place);
+    try {
+      return new Store(inputs, place, alerter, panic);
+    } catch (IOException | ConfigException | RuntimeException failure) {
+      alerter.reportFailedStart(failure);
+      throw failure;
+    }
+  }
+
+  private Store(Inputs inputs, StorePlace place, Alerter alerter, Consumer<Throwable> panic)
       throws IOException, ConfigException {
     config = inputs.config();
     resources = inputs.resources();
@@ -127,7 +140,7 @@ public final class Store implements ServerProcess {
     if (Profile.of(inputs.environment()) == Profile.MINIO) {
       s3.watchBucketFolders();
     }
-    admin = new StoreAdmin(inputs, data, workers, s3);
+    admin = new StoreAdmin(inputs, data, workers, s3, alerter);
 
     MemberSurvey.answerWith(data.memberServer, workers.garbageUsers);
     workers.start();
@@ -173,44 +186,24 @@ public final class Store implements ServerProcess {
     return data.credentials;
   }
 
-  /** Returns the folders that the configuration lists as disks. */
-  List<Path> diskFolders() {
-    return config.disks();
+  List<String> unusedDisks() {
+    return ClusterPlan.unusedDisks(data.map.get(), data.classes);
   }
 
-  List<String> guarantees() {
-    var durability = admin.durability.sentences();
-    return ClusterPlan.sentences(
-        data.map.get(),
-        data.classes,
-        data.server().isPresent(),
-        domains().drives().size() == 1 ? 0 : admin.status.usualDriveLimit(),
-        name -> Optional.of(durability.apply(name)));
-  }
-
-  Optional<String> offeredCodes() {
-    return admin.codes.offer();
-  }
-
-  boolean isDrainingDataFolder() {
-    return !data.map.get().retiringDisks().isEmpty();
-  }
-
-  /** Returns where a single server keeps its index and the mirrors. */
+  /** Returns a remark on the data folder if the objects lie elsewhere. */
   String indexPlace() {
-    var mirrors = data.mirrors().orElseThrow();
-    return data.server().orElseThrow().drives.describe(Drives.of(data.folder.root()))
-        + (hasMirroredIndex()
-            ? ", with copies on other disks"
-            : mirrors.state().missingCount() > 0
-                ? ", whose copies are being made"
-                : mirrors.state().isMirrored()
-                    ? ", with a copy on the same drive"
-                    : ", without a copy");
+    return config.disks().isEmpty()
+        ? ""
+        : " (index and keys"
+            + data.server()
+                .map(server -> server.drives.describe(Drives.of(data.folder.root())))
+                .orElse("")
+            + ")";
   }
 
   /** Fails all requests that change the index, because it has failed. The store must be closed. */
   void abandonIndex() {
+    hasFailed = true;
     drainTimeout = FAILED_DRAIN_TIMEOUT;
     data.backend.replica().ifPresent(SelfRepairingIndex::abandon);
   }
@@ -242,21 +235,15 @@ public final class Store implements ServerProcess {
     return data.member().map(member -> member.self());
   }
 
-  List<StorageNodes.NodeState> nodes() {
-    return data.nodes();
-  }
-
-  FailureDomains domains() {
-    return data.map.get().activeDomains();
-  }
-
   /** Closes the gateway first, because its last requests still need everything else. */
   @Override
   public void close() {
-    if (data.cluster().isPresent() && !admin.readiness.isStopping()) {
-      withdraw();
-    }
+    var leaving = data.member().filter(_ -> !admin.readiness.isStopping());
+    leaving.ifPresent(_ -> withdraw());
     resources.close();
+    if (leaving.isPresent() && !hasFailed) {
+      new MemberSurvey(leaving.get().file()).announceStop();
+    }
   }
 
   /** Lets the other machines take over, while this machine still serves all requests. */

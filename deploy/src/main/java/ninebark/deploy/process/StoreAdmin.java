@@ -13,6 +13,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import ninebark.deploy.admin.alerts.AlertEndpoints;
+import ninebark.deploy.admin.alerts.Alerter;
 import ninebark.deploy.admin.audit.DenialEndpoints;
 import ninebark.deploy.admin.backup.BackupEndpoints;
 import ninebark.deploy.admin.client.LocalServer;
@@ -43,8 +45,9 @@ import ninebark.deploy.admin.recover.RecoveryEndpoints;
 import ninebark.deploy.admin.replicate.ReplicateEndpoints;
 import ninebark.deploy.admin.scrub.ScrubEndpoints;
 import ninebark.deploy.admin.status.ConfiguredClass;
+import ninebark.deploy.admin.status.Finding;
+import ninebark.deploy.admin.status.FindingText;
 import ninebark.deploy.admin.status.KeyStatus;
-import ninebark.deploy.admin.status.Links;
 import ninebark.deploy.admin.status.MachineSpace;
 import ninebark.deploy.admin.status.MemberStatus;
 import ninebark.deploy.admin.status.ServerReport;
@@ -66,6 +69,7 @@ import ninebark.deploy.membership.MapChanges;
 import ninebark.deploy.membership.MapUpkeep;
 import ninebark.deploy.membership.Member;
 import ninebark.deploy.membership.MemberSurvey;
+import ninebark.deploy.membership.VoterSurvey;
 import ninebark.deploy.membership.VoterUpkeep;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.KeyServiceMonitor;
@@ -75,8 +79,10 @@ import ninebark.deploy.setup.plan.Planning;
 import ninebark.gateway.Gateway;
 import ninebark.gateway.SelfRequest;
 import ninebark.gateway.access.Account;
+import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.http.ServerCertificates;
+import ninebark.gateway.record.BucketSizes;
 import ninebark.gateway.s3.backend.StorageClasses.StorageClass;
 import ninebark.gateway.services.admin.AdminAuthorizer;
 import ninebark.gateway.services.admin.AdminEndpoint;
@@ -114,8 +120,10 @@ final class StoreAdmin {
   final StoreWorkers workers;
   final StoreGateway s3;
   private final Gateway gateway;
+  private final Alerter alerter;
   private final AllBuckets buckets;
   private final QuotaMonitor quotas;
+  private final BucketSizes bucketSizes;
   private final KeyUpkeep keys;
   private final KeyUseMonitor keyUses;
   private final Optional<KeyServiceMonitor> keyService;
@@ -138,7 +146,8 @@ final class StoreAdmin {
 
   private volatile int absentVoterCount;
 
-  StoreAdmin(Store.Inputs inputs, StoreData data, StoreWorkers workers, StoreGateway s3)
+  StoreAdmin(
+      Store.Inputs inputs, StoreData data, StoreWorkers workers, StoreGateway s3, Alerter alerter)
       throws IOException, ConfigException {
     config = inputs.config();
     clock = inputs.clock();
@@ -147,6 +156,7 @@ final class StoreAdmin {
     this.data = data;
     this.workers = workers;
     this.s3 = s3;
+    this.alerter = alerter;
     gateway = s3.gateway;
     keyService = data.rootKey.monitor(data.rootKeys, clock.machine()).map(resources::add);
     failedCommands = resources.add(new FailedCommandMonitor(data.index, clock));
@@ -158,6 +168,7 @@ final class StoreAdmin {
     codes = new CodeEndpoints(data.map, planning());
     durability = resources.add(durability());
     quotas = resources.add(QuotaMonitor.start(data.index, buckets, meters));
+    bucketSizes = resources.add(new BucketSizes(buckets, gateway.bucketMeters(), meters));
     keys = resources.add(new KeyUpkeep(data, gateway.identities(), buckets, clock));
     keyUses = resources.add(new KeyUseMonitor(data.index, buckets, gateway.identities()));
     partitions =
@@ -174,6 +185,7 @@ final class StoreAdmin {
                             workers.isBackgroundLeader,
                             meters)));
     status = resources.add(statusCollector());
+    resources.add(alerter);
     space = spaceCollector();
     var reads = new ReadProbe(data.index, new SelfRequest(s3.localClient())::problem);
     readiness = new Readiness(() -> reasonsNotReady(reads), System::nanoTime);
@@ -194,12 +206,14 @@ final class StoreAdmin {
         new ServerReport(status, readiness::check, Version.ofBuild()),
         Optional.of(s3.tierCommands),
         config.gateway().minioCompatibility().publicMetrics()
-            ? Optional.of(this::metrics)
+            ? Optional.of(this::scrape)
             : Optional.empty());
   }
 
   void start() throws IOException {
+    alerter.watch(data.index, data.rootKeys, this::findingsForAlerts);
     durability.start();
+    bucketSizes.start();
     keys.start();
     keyUses.start();
     keyService.ifPresent(monitor -> monitor.start(resources.activity()));
@@ -213,6 +227,15 @@ final class StoreAdmin {
             new JoinReview(planning(), data.map),
             members.map(Admission.Cluster.class::cast));
     data.memberServer.admitWith(new Admission(data.keys, Optional.of(running)));
+  }
+
+  /** The status of a single server takes its index for working, even if that drive hangs. */
+  private List<Finding> findingsForAlerts() {
+    var stall =
+        data.server()
+            .flatMap(_ -> data.index.stall())
+            .map(_ -> FindingText.INDEX_UNWRITABLE.with());
+    return Stream.concat(stall.stream(), status.findings().stream()).toList();
   }
 
   private ListChanges listChanges(Member member) {
@@ -258,6 +281,8 @@ final class StoreAdmin {
     var endpoints = new HashMap<String, AdminEndpoint>();
     endpoints.putAll(ScrubEndpoints.of(workers.scrubber, buckets, data.cipher));
     endpoints.putAll(codes.endpoints());
+    endpoints.putAll(
+        new AlertEndpoints(alerter, data.index, new SecretBox(data.rootKeys)).endpoints());
     endpoints.putAll(DurabilityEndpoints.of(durability));
     var disks =
         new DiskEndpoints(
@@ -297,8 +322,7 @@ final class StoreAdmin {
         new LifecycleEndpoints(data.index, workers.rules, order, costs, config.lifecycle(), clock)
             .endpoints(workers.lifecycle));
     endpoints.putAll(
-        StatusEndpoints.of(
-            s3.url(gateway.address()), status, space, this::links, gateway.recentRequests()));
+        StatusEndpoints.of(s3.url(gateway.address()), status, space, gateway.recentRequests()));
     endpoints.putAll(AccessEndpoints.of(gateway.explainer()));
     endpoints.putAll(new DenialEndpoints(data.folder.audit()).endpoints());
     endpoints.putAll(
@@ -355,6 +379,11 @@ final class StoreAdmin {
     return meters.scrape();
   }
 
+  private String scrape() {
+    alerter.noteScrape();
+    return metrics();
+  }
+
   private DurabilityMonitor durability() {
     return DurabilityMonitor.of(
         new DurabilitySources(
@@ -396,7 +425,9 @@ final class StoreAdmin {
 
   /** Asks for the state of the replicas, and notes how many hold no current copy of the index. */
   private List<IndexVoters.Voter> replicas(MemberBackend cluster) throws IOException {
-    var all = cluster.indexVoters.list(StatusCollector.INTERVAL);
+    var all =
+        new VoterSurvey(cluster.member.file(), cluster.indexVoters, data.index)
+            .list(StatusCollector.INTERVAL);
     long onlineCount =
         all.stream()
             .filter(one -> one.sinceLastResponse().compareTo(IndexVoters.MAX_SILENCE) < 0)
@@ -411,6 +442,7 @@ final class StoreAdmin {
             data.map,
             data.disks,
             data::nodes,
+            data::links,
             this::configuredClasses,
             data.cluster().map(cluster -> () -> replicas(cluster)),
             () -> machines().replicas(),
@@ -448,6 +480,7 @@ final class StoreAdmin {
             s3.tiers::status,
             s3.siteUpkeep::sites,
             data.time::state,
+            () -> alerter.findings(data.map.get().activeDomains().drives().size() > 1),
             failedCommands,
             resources.workers()),
         clock,
@@ -455,11 +488,7 @@ final class StoreAdmin {
   }
 
   private SpaceCollector spaceCollector() {
-    var own =
-        new SpaceMeter(
-            data.folder.root(),
-            data.ownDisks(),
-            () -> config.disk().sleep() && resources.activity().isResting());
+    var own = new SpaceMeter(data.folder.root(), data.ownDisks(), resources.activity()::isAsleep);
     data.memberServer.answer(MachineSpace.TOPIC, _ -> own.measure());
     return new SpaceCollector(
         data.index,
@@ -488,10 +517,6 @@ final class StoreAdmin {
             .ask(others, MachineSpace.TOPIC, SpaceCollector.PEER_TIMEOUT, MachineSpace.class)
             .values()
             .stream();
-  }
-
-  private Links links() {
-    return data.cluster().map(cluster -> cluster.links.all()).orElse(Links.NONE);
   }
 
   private SlowParts slowParts() {
@@ -528,11 +553,8 @@ final class StoreAdmin {
             data.folder.root(),
             readiness::check,
             Optional.of(
-                () ->
-                    readiness.isStopping()
-                        ? readiness.check()
-                        : status.reasonsNotRedundant(this::links)),
-            this::metrics,
+                () -> readiness.isStopping() ? readiness.check() : status.reasonsNotRedundant()),
+            this::scrape,
             metricsToken),
         Optional.of(new AdminServer.ProtectedEndpoints(authorizer, endpoints, s3.audit)),
         service -> gateway.console(new LabPage(service), authorizer.processId()));

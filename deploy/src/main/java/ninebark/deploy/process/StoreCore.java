@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import ninebark.deploy.membership.MemberSurvey;
 import ninebark.gateway.access.Accounts;
 import ninebark.gateway.s3.backend.StorageClasses;
@@ -18,6 +19,7 @@ import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.time.Timekeeper;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.DiskId;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.stripe.StripeClock;
@@ -62,6 +64,7 @@ public record StoreCore(
       Optional<Path> legacyJournal,
       IndexInspector inspector,
       Consumer<ClusterMap> onMap,
+      Predicate<DiskId> isBehindBrokenLink,
       GarbageSurvey.Peers peers) {}
 
   static StoreCore of(StoreData data) throws IOException {
@@ -86,6 +89,7 @@ public record StoreCore(
             Optional.of(data.folder.legacyJournal()),
             new DataFolderScrub(data),
             map -> data.cluster().ifPresent(cluster -> cluster.follow(map)),
+            data::isBehindBrokenLink,
             data.member()
                 .map(member -> new MemberSurvey(member.file()))
                 .<GarbageSurvey.Peers>map(

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import ninebark.deploy.admin.client.LocalServer;
+import ninebark.deploy.admin.status.Links;
 import ninebark.deploy.membership.Admission;
 import ninebark.deploy.membership.ClusterIdentity;
 import ninebark.deploy.membership.Member;
@@ -253,5 +254,23 @@ final class StoreData {
   /** Returns the states of the storage nodes; none if the disks are in this process. */
   List<StorageNodes.NodeState> nodes() {
     return cluster().map(cluster -> cluster.nodes.states()).orElse(List.of());
+  }
+
+  /** Asks the other members for their connections. */
+  Links links() {
+    return cluster().map(cluster -> cluster.links.all()).orElse(Links.NONE);
+  }
+
+  /** Returns true if only other machines reach the node of a disk. */
+  boolean isBehindBrokenLink(DiskId disk) {
+    return map.get()
+        .location(disk)
+        .map(DiskLocation::node)
+        .filter(
+            name ->
+                nodes().stream()
+                    .anyMatch(one -> one.node().equals(name) && one.offlineReason().isPresent()))
+        .filter(name -> links().reaches(name))
+        .isPresent();
   }
 }

@@ -16,7 +16,6 @@ import ninebark.deploy.admin.backup.GatewayIdentities;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.minio.BucketFolders;
 import ninebark.deploy.setup.plan.MinioVolume;
-import ninebark.erasure.md5.Md5Service;
 import ninebark.gateway.Gateway;
 import ninebark.gateway.access.identities.IdentityTransfer;
 import ninebark.gateway.access.identities.SecretBox;
@@ -45,10 +44,6 @@ import ninebark.metadata.pack.TierRecall;
 
 /** The third part of a {@link Store}: the S3 endpoint, its audit log, replication and backup. */
 final class StoreGateway {
-  /** One worker hashes up to 16 uploads together, several times as fast as one core hashes one. */
-  private static final int MD5_WORKERS =
-      Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
-
   private static final Duration MIN_TIER_INTERVAL = Duration.ofSeconds(1);
 
   private final NinebarkConfig config;
@@ -81,11 +76,10 @@ final class StoreGateway {
     meters = inputs.meters();
     resources = inputs.resources();
     this.data = data;
-    var md5 = resources.add(Md5Service.start(MD5_WORKERS));
     certificates = ListenerCertificates.open(config.tls(), meters);
     audit =
         resources.add(AuditWriter.start(data.folder.audit(), config.audit().keepBytes(), meters));
-    service = new S3Service(inputs, workers, certificates, md5::open, audit, drainTimeout);
+    service = new S3Service(inputs, workers, certificates, audit, drainTimeout);
     gateway = service.gateway;
     identityReplication = service.identityReplication;
     siteUpkeep = service.siteUpkeep;

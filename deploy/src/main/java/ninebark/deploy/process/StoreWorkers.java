@@ -246,6 +246,7 @@ final class StoreWorkers {
         core.map(),
         core.disks()::disk,
         id -> core.disks().status(id).fault(),
+        host.isBehindBrokenLink(),
         isBackgroundLeader,
         host.onMap(),
         () -> scrubber.check().request(),

@@ -16,6 +16,7 @@ import ninebark.deploy.fixture.Bodies;
 import ninebark.deploy.fixture.SpaceParts;
 import ninebark.deploy.fixture.StoreProcess;
 import ninebark.deploy.fixture.TestMachines;
+import ninebark.deploy.fixture.TestStore;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Tag;
@@ -79,7 +80,7 @@ class FullClusterTest {
                 SpaceParts.of(machines.pages(followers.getFirst()))
                     .has("objects", (DOWNLOAD_BYTES + count * OBJECT_BYTES) >> 20));
 
-        try (var download = reader.getObject(r -> r.bucket("full").key("sent"))) {
+        try (var download = TestStore.beginDownload(reader, "full", "sent")) {
           reader.deleteObject(r -> r.bucket("full").key("sent"));
           IntStream.range(0, count)
               .forEach(number -> reader.deleteObject(r -> r.bucket("full").key("k" + number)));

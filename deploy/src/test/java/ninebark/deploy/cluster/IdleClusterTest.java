@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import ninebark.deploy.TopCommands;
 import ninebark.deploy.fixture.AdminPages;
 import ninebark.deploy.fixture.TestMachines;
 import ninebark.storagenode.background.Activity;
@@ -21,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
 
 /**
- * Counts the writes and messages of a cluster without clients, which has members of each kind. It
- * runs in real time, so snapshots are due much more often than usual.
+ * Counts the writes and messages of a cluster without clients, which has members of each kind and a
+ * split index. It runs in real time, so snapshots are due much more often than usual.
  */
 @Tag("soak")
 class IdleClusterTest {
@@ -39,8 +40,11 @@ class IdleClusterTest {
   /** Four members have two connections to each of three nodes, and poll each at most twice. */
   private static final int MAX_NODE_REQUESTS = 4 * 2 * 3 * 2;
 
-  /** The members read the store's time, and the scrapes of this test renew their status. */
-  private static final int MAX_QUERIES = 120;
+  /**
+   * The members read the store's time and the manifests of snapshots, and the scrapes of this test
+   * renew their status.
+   */
+  private static final int MAX_QUERIES = 240;
 
   @TempDir Path folder;
 
@@ -58,6 +62,9 @@ class IdleClusterTest {
         s3.createBucket(r -> r.bucket("kept"));
         s3.putObject(r -> r.bucket("kept").key("a"), RequestBody.fromString(text));
       }
+      Waiting.await(
+          TIMEOUT,
+          () -> TopCommands.run("index", "split", "kept/a", "--data=" + folder.resolve("m1")) == 0);
 
       // Work that the start has left may interrupt the first rest.
       var findings = new ArrayList<List<String>>();

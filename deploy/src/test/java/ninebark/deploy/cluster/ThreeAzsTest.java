@@ -45,7 +45,7 @@ class ThreeAzsTest {
 
   /** Waits until the output of {@code status} matches, and returns it. */
   private static String awaitStatus(Store gateway, String pattern) throws Exception {
-    var arguments = List.of("--admin", HostPort.format(gateway.adminAddress()));
+    var arguments = List.of("--details", "--admin", HostPort.format(gateway.adminAddress()));
     var last = new String[1];
     try {
       Await.await(
@@ -92,8 +92,10 @@ class ThreeAzsTest {
               page.run("return (await find('p', 'These nines count failing drives')).textContent")
                   .stringValue())
           .containsPattern("can be destroyed too, STANDARD has \\d+\\.\\d");
-      assertThat(page.run("return (await find('table', 'when full')).innerText").stringValue())
-          .containsPattern("4 of 4\\s+\\d+\\.\\d");
+      assertThat(
+              page.run("return (await find('table', 'when healthy and full')).innerText")
+                  .stringValue())
+          .containsPattern("any 4\\s+\\d+\\.\\d");
 
       machines.stop("node-3");
       awaitStatus(gateway, "machine node-3 is offline");
@@ -109,9 +111,10 @@ class ThreeAzsTest {
               .stringValue();
 
       assertThat(shown)
-          .containsOnlyOnce("node-3 is offline")
+          .containsOnlyOnce("machine node-3 is offline")
           .containsOnlyOnce("the whole zone is offline")
-          .doesNotContain("Replace", "ninebark disk replace");
+          .doesNotContainPattern(
+              "Replace(?! it by a machine with all roles)|ninebark disk replace");
     }
   }
 

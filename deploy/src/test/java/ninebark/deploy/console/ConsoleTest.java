@@ -5,11 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.RandomAccessFile;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import ninebark.deploy.TopCommands;
@@ -47,17 +44,11 @@ class ConsoleTest {
   @TempDir static Path folder;
   private static TestStore store;
   private static BrowserPage page;
-  private static String axe;
 
   @BeforeAll
   static void start() throws Exception {
     page = BrowserPage.open(folder.resolve("profile"));
     store = TestStore.start(folder.resolve("data"), "");
-    try (var script =
-        ConsoleTest.class.getResourceAsStream(
-            "/META-INF/resources/webjars/axe-core/4.6.3/axe.min.js")) {
-      axe = new String(script.readAllBytes(), StandardCharsets.UTF_8);
-    }
   }
 
   @AfterAll
@@ -79,14 +70,8 @@ class ConsoleTest {
     page.logIn(URI.create("http://" + store.admin()), key, secret);
   }
 
-  /** Returns the faults of accessibility in the current page. */
   private static List<String> faults() throws Exception {
-    page.run("if (!window.axe) { " + axe + " }");
-    var faults = new ArrayList<String>();
-    for (var fault : page.run("return (await axe.run()).violations;")) {
-      faults.add(fault.get("help") + ": " + fault.get("nodes").get(0).get("html"));
-    }
-    return faults;
+    return ViewCheck.faults(page);
   }
 
   @Test
@@ -245,7 +230,7 @@ class ConsoleTest {
   }
 
   /** Creates a user with a policy, and returns its access key and secret key. */
-  private static JsonNode createUser(String name, String actions, String resource)
+  static JsonNode createUser(BrowserPage page, String name, String actions, String resource)
       throws Exception {
     return page.run(
         """
@@ -266,7 +251,7 @@ class ConsoleTest {
       s3.createBucket(r -> r.bucket("reports"));
       s3.putObject(r -> r.bucket("reports").key("june"), RequestBody.fromString("June"));
     }
-    var keys = createUser("reader", "\"s3:Get*\", \"s3:List*\"", "*");
+    var keys = createUser(page, "reader", "\"s3:Get*\", \"s3:List*\"", "*");
     logIn(keys.get(0).stringValue(), keys.get(1).stringValue());
     var seen =
         page.run(
@@ -279,7 +264,7 @@ class ConsoleTest {
             """);
     assertThat(seen.stringValue())
         .contains("reader", "Download")
-        .doesNotContain("Overview", "Replication", "Cluster", "Delete");
+        .doesNotContain("Overview", "Replication", "Disks", "Delete");
     page.run(
         """
         location.hash = '#/buckets/reports?tab=settings';
@@ -335,7 +320,7 @@ class ConsoleTest {
       s3.createBucket(r -> r.bucket("own"));
       s3.putObject(r -> r.bucket("own").key("report"), RequestBody.fromString("text"));
     }
-    var keys = createUser("guest", "\"s3:ListBucket\"", "arn:aws:s3:::own");
+    var keys = createUser(page, "guest", "\"s3:ListBucket\"", "arn:aws:s3:::own");
     logIn(keys.get(0).stringValue(), keys.get(1).stringValue());
     var seen =
         page.run(
@@ -423,30 +408,18 @@ class ConsoleTest {
   }
 
   @Test
-  void a_pulled_disk_is_shown_with_what_it_means() throws Exception {
-    var disk =
-        Path.of(
-            page.run(
-                    """
-                    location.hash = '#/cluster';
-                    await click('.disk', 'online');
-                    return (await find('dialog dd code')).textContent;
-                    """)
-                .stringValue());
-    assertThat(faults()).isEmpty();
-    // Not beside the other disks, where the store would find it again.
-    var pulled = folder.resolve("pulled");
-    Files.move(disk, pulled);
+  void an_object_on_one_drive_gets_no_green_mark() throws Exception {
+    try (var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket("fragile"));
+      s3.putObject(r -> r.bucket("fragile").key("a"), RequestBody.fromBytes(new byte[1 << 20]));
+    }
     page.run(
         """
-        await find('dialog', 'offline: its folder is gone');
-        await find('dialog .notice', 'All objects can be read without it');
-        await find('dialog button', 'Replace drive');
-        await click('dialog button', '✕');
+        location.hash = '#/buckets/fragile?object=a';
+        await find('p > .state.warning', 'No drive may fail now');
+        if (document.querySelector('p > .state.ok')) throw new Error(document.body.innerText);
         """);
     assertThat(faults()).isEmpty();
-    Files.move(pulled, disk);
-    page.run("await find('main h1', 'everything works');");
   }
 
   @Test

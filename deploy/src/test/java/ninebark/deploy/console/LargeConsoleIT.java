@@ -87,7 +87,30 @@ class LargeConsoleIT {
           "%d keys: listed in %.0f s, frames of %.0f ms, 95 %% below %.0f ms%n",
           KEYS, seconds, median, slow);
       assertThat(median).as("milliseconds of a frame").isLessThan(MAX_FRAME_TIME.toMillis());
+      sortAndSelectAll(page);
     }
+  }
+
+  /** Both must cover the whole folder, although the page keeps only a part of it. */
+  private static void sortAndSelectAll(BrowserPage page) throws Exception {
+    page.run("await click('.titles button', 'name');");
+    awaitText(page, "the first 10,000 of %,d names");
+    page.run(
+        """
+        await find('[role=listitem]:first-child', 'key-%06d');
+        await click('[aria-label="Select all"]');
+        await find('.tools', 'also those not shown');
+        await click('.tools button', 'Size');
+        """
+            .formatted(KEYS - 1));
+    awaitText(page, "in %,d objects");
+  }
+
+  private static void awaitText(BrowserPage page, String format) throws Exception {
+    var script =
+        String.format(
+            Locale.ROOT, "return document.body.textContent.includes('" + format + "');", KEYS);
+    Await.await(TIMEOUT, () -> page.run(script).asBoolean());
   }
 
   @Test

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.deploy.fixture.BrowserPage;
+import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.StoreProcess;
 import ninebark.deploy.fixture.TestStore;
 import ninebark.deploy.lab.LabBrowser;
@@ -48,14 +49,20 @@ class PicturesTest {
   void the_console_shows_a_store_in_use() throws Exception {
     // The store's clock starts late and catches up, which adds bars to the chart of requests.
     var minutesLate = new AtomicLong(CHART_MINUTES);
+    var drives = Path.of(System.getProperty("ninebark.drives", folder.toString()));
     try (var store =
             TestStore.start(
-                folder.resolve("data"),
-                "",
+                drives.resolve("data"),
+                OwnerTasksTest.sixDrives(drives),
                 TestStore.KEYS,
                 () -> Instant.now().minus(Duration.ofMinutes(minutesLate.get())));
         var s3 = store.client();
         var page = BrowserPage.open(folder.resolve("profile"))) {
+      var rootKey = folder.resolve("root.key").toString();
+      CommandOutput.printed(
+          0, "keys", "root", "backup", rootKey, "--data", drives.resolve("data").toString());
+      CommandOutput.printed(
+          0, "alerts", "add", "me", "http://127.0.0.1:1", "--admin", store.admin());
       fillBucket(s3);
       while (minutesLate.get() > 0) {
         downloadForOneMinute(s3, minutesLate.decrementAndGet());
@@ -71,7 +78,8 @@ class PicturesTest {
           """);
       page.screenshot(PICTURES.resolve("console-overview.png"));
 
-      page.run("location.hash = '#/buckets/media'; await find('a.name', 'weather.csv');");
+      page.run(
+          "location.hash = '#/buckets/media'; await find('a.name', 'weather.csv'); await find('.tools');");
       page.screenshot(PICTURES.resolve("console-objects.png"));
 
       page.run(

@@ -35,7 +35,8 @@ public class CountedDrivesTest {
   }
 
   private static String status(TestStore store) throws Exception {
-    return CommandOutput.withExitCode(new StatusCommand(), List.of("--admin", store.admin()));
+    return CommandOutput.withExitCode(
+        new StatusCommand(), List.of("--details", "--admin", store.admin()));
   }
 
   @Test

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -17,10 +18,12 @@ import ninebark.deploy.fixture.BrowserPage;
 import ninebark.deploy.fixture.ClientTools;
 import ninebark.deploy.fixture.Program;
 import ninebark.deploy.fixture.StoreProcess;
+import ninebark.storagenode.DiskFault;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import tools.jackson.databind.JsonNode;
 
@@ -112,8 +115,8 @@ class DeadDriveIT {
       page.run(
           """
           location.hash = '#/cluster';
-          await click('.disk', 'marked as failed');
-          await find('dialog button', 'Replace drive');
+          await click('.disk', 'failed');
+          await find('dialog a', 'Replace drive');
           """);
       assertThat(page.run("return (await find('dialog .choices')).innerText;").asString())
           .as("actions for a disk whose data no other disk can take")
@@ -121,19 +124,68 @@ class DeadDriveIT {
       page.screenshot(pictures.resolve("1-failed.png"));
       page.run(
           """
-          await click('dialog button', 'Replace drive');
-          await click('dialog button', 'Release the drive');
-          await find('dialog .steps', 'Unmount %s');
-          """
-              .formatted(drive));
+          await click('dialog a', 'Replace drive');
+          await click('button', 'Release the drive');
+          await find('.stages', 'is released');
+          """);
+      assertThat(page.run("return (await find('.tasks')).innerText;").asString())
+          .as("commands that fit the lines in /etc/fstab of NAS.md")
+          .contains(
+              "sudo umount " + drive, "mkfs.xfs -L " + drive.getFileName(), "sudo mount " + drive);
       page.screenshot(pictures.resolve("2-released.png"));
 
       exchange(drive);
 
-      page.run("await find('dialog', 'online'); await find('main h1', 'everything works');");
+      page.run("await find('.notice.ok', 'You may replace the next one');");
       page.screenshot(pictures.resolve("3-replaced.png"));
     }
     readAll();
+  }
+
+  @Test
+  void a_server_goes_on_from_a_mirror_when_the_separate_drive_of_its_data_folder_dies(
+      @TempDir Path home) throws Exception {
+    var drive = Files.createDirectory(home.resolve("system"));
+    var disks = new ArrayList<Path>();
+    for (var name : List.of("a", "b", "c")) {
+      disks.add(Files.createDirectory(home.resolve(name)));
+      mountNew(disks.getLast());
+    }
+    var config = Files.writeString(home.resolve("ninebark.yaml"), "disks: " + disks + "\n");
+    var options =
+        StoreProcess.Options.PLAIN.with(
+            "--config",
+            config.toString(),
+            "--data",
+            drive.resolve("ninebark").toString(),
+            "--listen",
+            freeAddress());
+    mountNew(drive);
+    var server = StoreProcess.launchUntrained(home.resolve("data"), options);
+    try (var s3 = server.clientWithoutRetries()) {
+      s3.createBucket(r -> r.bucket("drives"));
+      s3.putObject(r -> r.bucket("drives").key("k"), RequestBody.fromBytes(body(0)));
+
+      shell("xfs_io -x -c shutdown " + drive);
+
+      Await.await(
+          TIMEOUT,
+          () -> {
+            assertThat(server.isAlive()).as(server::log).isTrue();
+            try {
+              s3.putObject(r -> r.bucket("drives").key("later"), RequestBody.empty());
+              return true;
+            } catch (SdkException restarting) {
+              return false;
+            }
+          });
+      assertThat(s3.getObjectAsBytes(r -> r.bucket("drives").key("k")).asByteArray())
+          .isEqualTo(body(0));
+    } finally {
+      server.kill();
+      shell("umount --lazy " + drive);
+      disks.forEach(disk -> shell("umount --lazy " + disk));
+    }
   }
 
   private static String freeAddress() throws IOException {
@@ -174,6 +226,9 @@ class DeadDriveIT {
     awaitPage(
         "/disks",
         list -> list.path("disks").valueStream().anyMatch(disk -> disk.path("failed").asBoolean()));
+    assertThat(store.pages().json("/disks").findValuesAsString("fault"))
+        .as("the cause, also after the server has restarted itself")
+        .containsExactly(DiskFault.IO_ERROR.description());
   }
 
   private static void awaitPage(String path, Predicate<JsonNode> condition) throws Exception {

@@ -95,7 +95,7 @@ class DiskFullTest {
         putWhenThereIsSpace(s3, written % 3);
       }
       putWhenThereIsSpace(s3, 7);
-      try (var download = s3.getObject(r -> r.bucket("full").key("k7"))) {
+      try (var download = TestStore.beginDownload(s3, "full", "k7")) {
         s3.deleteObject(r -> r.bucket("full").key("k7"));
         for (; written < 40; written++) {
           putWhenThereIsSpace(s3, written % 3);

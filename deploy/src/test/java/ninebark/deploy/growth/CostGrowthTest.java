@@ -54,6 +54,8 @@ class CostGrowthTest {
           "a key whose deletion is scheduled; GET /keys makes the same pass",
           "inventories",
           "an inventory",
+          "bucket metrics",
+          "more buckets, whose number does not follow the size",
           "leaving earlier codes",
           "a drain that changes the codes",
           "abandoned uploads",

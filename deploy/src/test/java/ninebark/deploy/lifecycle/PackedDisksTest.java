@@ -169,7 +169,7 @@ class PackedDisksTest {
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
       objects.put(s3, 32 << 20);
-      try (var download = s3.getObject(r -> r.bucket(StoredObjects.BUCKET).key("key-0"))) {
+      try (var download = TestStore.beginDownload(s3, StoredObjects.BUCKET, "key-0")) {
         store.reencode("STANDARD");
         Await.await(TIMEOUT, () -> store.pages().metric("ninebark_gc_garbage_stripes_total") >= 8);
 

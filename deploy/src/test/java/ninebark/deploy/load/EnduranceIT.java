@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
@@ -41,19 +42,35 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Looks for leaks in two hours of mixed load, or {@code -Dninebark.endurance.minutes}. The store
- * serves HTTPS beside replication, a backup, a remote tier, lifecycle rules and notifications.
+ * Looks for leaks in two hours of mixed load, or {@code -Dninebark.endurance.minutes}. The store is
+ * 90 % full, and its content is replaced about ten times. It serves HTTPS beside replication, a
+ * backup, a remote tier, lifecycle rules and notifications.
+ *
+ * <p>The clients pause between their requests, and no check depends on speed, so that the other
+ * release tests can run on the same machine meanwhile.
  */
 @Tag("soak")
 @Tag("endurance")
 class EnduranceIT {
   private static final Duration LENGTH =
       Duration.ofMinutes(Integer.getInteger("ninebark.endurance.minutes", 120));
-  private static final Duration PAUSE = Duration.ofMillis(100);
-  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration PAUSE = Duration.ofMillis(700);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
   private static final int SAMPLE_COUNT = 40;
+  private static final int QUARTER_COUNT = SAMPLE_COUNT / 4;
+
+  /** The headers of containers, and the blocks that open ones have allocated in advance. */
+  private static final int EMPTY_PERCENT = 5;
+
+  /** The snapshots take so many times the size of the index, with older files and parity. */
+  private static final int SNAPSHOT_FACTOR = 3;
+
+  /** The parts of the used space that a store without local objects still has. */
+  private static final Set<String> LASTING_PARTS =
+      Set.of("index", "overhead", "audit log", "reserve", "other");
 
   /** Daily work runs many times during the test. */
   private static final String CONFIG =
@@ -61,6 +78,8 @@ class EnduranceIT {
       declare: {buckets: {plain: {}, replicated: {versioning: true}}}
       gateway: {destinations: {hook: {url: "http://127.0.0.1:%d"}}}
       lifecycle: {day-length: 2 min}
+      snapshots: {interval: 30 s}
+      garbage-collection: {grace: 30 s}
       scrub: {check-interval: 10 min}
       """;
 
@@ -87,22 +106,35 @@ class EnduranceIT {
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
   private volatile boolean isStopped;
   private HttpServer receiver;
+  private FullDisks disks;
+
+  private interface Client {
+    void step() throws IOException;
+  }
 
   /** The resources that a process uses at one moment. */
-  private record Sample(long residentMib, long threads, long descriptors, long liveHeapMib) {
-    static Sample of(StoreProcess store) throws Exception {
+  private record Sample(
+      long residentMib,
+      long threads,
+      long descriptors,
+      long liveHeapMib,
+      long garbageMib,
+      long usedPercent) {
+    static Sample of(StoreProcess store, FullDisks disks) throws Exception {
       var process = Path.of("/proc/" + store.pid());
       var resident =
           Files.readAllLines(process.resolve("status")).stream()
               .filter(line -> line.startsWith("VmRSS:"))
               .findFirst()
               .orElseThrow();
-      // The heap comes last, because collecting its garbage may close forgotten files.
+      // The heap follows the files, because collecting its garbage may close forgotten files.
       return new Sample(
           Long.parseLong(resident.replaceAll("\\D", "")) >> 10,
           count(process.resolve("task")),
           count(process.resolve("fd")),
-          store.liveHeapBytes() >> 20);
+          store.liveHeapBytes() >> 20,
+          disks.garbageMib(),
+          disks.usedPercent());
     }
 
     private static long count(Path entries) throws IOException {
@@ -133,13 +165,18 @@ class EnduranceIT {
   }
 
   @Test
-  void memory_threads_and_file_descriptors_stay_flat_and_all_copies_stay_equal() throws Exception {
-    var yaml = TestStore.https(folder) + CONFIG.formatted(receiver.getAddress().getPort());
+  void memory_threads_open_files_and_garbage_level_off_and_all_copies_stay_equal()
+      throws Exception {
+    disks = new FullDisks(folder);
+    var yaml =
+        TestStore.https(folder)
+            + disks.config()
+            + CONFIG.formatted(receiver.getAddress().getPort());
     var config = Files.writeString(folder.resolve("ninebark.yaml"), yaml);
     var data = folder.resolve("first");
     var options = StoreProcess.Options.LAUNCHED.with("--config", config.toString());
     try (var store = StoreProcess.start(data, options);
-        var second = StoreProcess.start(folder.resolve("second"), StoreProcess.Options.PLAIN);
+        var second = StoreProcess.start(folder.resolve("second"), StoreProcess.Options.LAUNCHED);
         var s3 = StoreProcess.client(endpoint(store), authority());
         var atSecond = second.client()) {
       startCopies(data, second.endpoint());
@@ -149,8 +186,13 @@ class EnduranceIT {
           List.of(new SteadyClient(s3, "replicated", 2), new SteadyClient(s3, "replicated", 3));
       var clients = Stream.concat(Stream.of(plain), replicated.stream()).toList();
 
-      var samples = run(clients, store);
+      disks.fill(s3);
+      var load = new ArrayList<Client>(List.of(() -> disks.replaceOne(s3)));
+      clients.forEach(client -> load.add(client::step));
 
+      var samples = run(load, store);
+
+      disks.verifyAndDeleteAll(s3);
       clients.forEach(client -> client.verifyAll(s3));
       Waiting.awaitAsserted(
           TIMEOUT, () -> replicated.forEach(client -> client.verifyAll(atSecond)));
@@ -158,7 +200,24 @@ class EnduranceIT {
       plain.verifyAll(atSecond);
       assertThat(eventCount).hasPositiveValue();
       assertThat(new StoreTiers(data, BOTH_KEYS).sum("remoteBytes")).isPositive();
+      Waiting.awaitAsserted(TIMEOUT, () -> assertOnlySnapshotsAreLeft(data));
       assertFlat(samples);
+      assertFullAndTurnedOver(samples);
+    }
+  }
+
+  /** The other objects move to the tier, so whatever else stays on the disks has leaked. */
+  private void assertOnlySnapshotsAreLeft(Path data) throws IOException {
+    long snapshotPercent = SNAPSHOT_FACTOR * FullDisks.percentOf(data.resolve("index/rows"));
+    assertThat(disks.usedPercent())
+        .as("percent used at the end")
+        .isLessThanOrEqualTo(EMPTY_PERCENT + snapshotPercent);
+    var status = CommandOutput.printed(0, "status", "--json", "--data=" + data);
+    for (var part : JsonMapper.shared().readTree(status).requiredAt("/space/parts")) {
+      var name = part.required("name").asString();
+      if (!LASTING_PARTS.contains(name)) {
+        assertThat(part.required("bytes").asLong()).as("bytes of the part '%s'", name).isZero();
+      }
     }
   }
 
@@ -212,7 +271,7 @@ class EnduranceIT {
     }
   }
 
-  private List<Sample> run(List<SteadyClient> clients, StoreProcess store) throws Exception {
+  private List<Sample> run(List<Client> clients, StoreProcess store) throws Exception {
     var samples = new ArrayList<Sample>();
     var began = Instant.now();
     try (var threads = Executors.newCachedThreadPool()) {
@@ -221,7 +280,10 @@ class EnduranceIT {
         while (samples.size() < SAMPLE_COUNT && failures.isEmpty()) {
           var due = LENGTH.dividedBy(SAMPLE_COUNT).multipliedBy(samples.size() + 1L);
           Pace.pause(Instant.now().until(began.plus(due)));
-          samples.add(Sample.of(store));
+          samples.add(Sample.of(store, disks));
+          if (samples.size() <= QUARTER_COUNT) {
+            disks.growUnlessFull();
+          }
           System.out.printf(
               "%d min, %s operations, %s events: %s%n",
               due.toMinutes(), operationCount, eventCount, samples.getLast());
@@ -234,7 +296,7 @@ class EnduranceIT {
     return samples;
   }
 
-  private void work(SteadyClient client) {
+  private void work(Client client) {
     try {
       while (!isStopped) {
         client.step();
@@ -250,25 +312,41 @@ class EnduranceIT {
   private static void assertFlat(List<Sample> samples) {
     var resources =
         Map.<String, ToLongFunction<Sample>>of(
-            "resident MiB", Sample::residentMib,
-            "threads", Sample::threads,
-            "file descriptors", Sample::descriptors,
-            "live heap MiB", Sample::liveHeapMib);
-    int quarter = SAMPLE_COUNT / 4;
+            "resident MiB",
+            Sample::residentMib,
+            "threads",
+            Sample::threads,
+            "file descriptors",
+            Sample::descriptors,
+            "live heap MiB",
+            Sample::liveHeapMib,
+            "garbage MiB",
+            Sample::garbageMib);
     assertSoftly(
         softly ->
             resources.forEach(
                 (name, resource) -> {
-                  var early = sorted(samples.subList(quarter, 2 * quarter), resource);
-                  var late = sorted(samples.subList(3 * quarter, SAMPLE_COUNT), resource);
+                  var early = sorted(samples.subList(QUARTER_COUNT, 2 * QUARTER_COUNT), resource);
+                  var late = sorted(samples.subList(3 * QUARTER_COUNT, SAMPLE_COUNT), resource);
                   System.out.printf("%s: %s, then %s%n", name, early, late);
                   // Pools and buffers come and go, so the usual value must stay near the earlier
                   // peak.
                   softly
-                      .assertThat(late.get(quarter / 2))
+                      .assertThat(late.get(QUARTER_COUNT / 2))
                       .as(name)
                       .isLessThanOrEqualTo(early.getLast() * 105 / 100);
                 }));
+  }
+
+  /** Requires that the run has had its intended load, which a starved client would not produce. */
+  private void assertFullAndTurnedOver(List<Sample> samples) {
+    var used = sorted(samples.subList(QUARTER_COUNT, SAMPLE_COUNT), Sample::usedPercent);
+    long usualPercent = used.get(used.size() / 2);
+    System.out.printf(
+        "Result: %,d operations replaced the content %.1f times, on disks that were %d %% full%n",
+        operationCount.get(), disks.turnoverCount(), usualPercent);
+    assertThat(usualPercent).as("percent used").isGreaterThanOrEqualTo(FullDisks.FULL_PERCENT - 2);
+    assertThat(disks.turnoverCount()).as("turnovers").isGreaterThan(LENGTH.toMinutes() / 30.0);
   }
 
   private static List<Long> sorted(List<Sample> samples, ToLongFunction<Sample> resource) {

@@ -29,7 +29,7 @@ import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.ClusterProcess;
 import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.ManyKeys;
-import ninebark.gateway.protocol.digest.Md5;
+import ninebark.gateway.protocol.digest.JdkDigests;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.TarWriter;
@@ -207,7 +207,7 @@ class LargeClusterIT {
       var entry = entries[1 + number];
       if (!entry.contains("<Key>" + key + "<")
           || !entry.contains("<Size>" + body.length + "<")
-          || !entry.contains(HexFormat.of().formatHex(Md5.jdk().digest(body)))) {
+          || !entry.contains(HexFormat.of().formatHex(JdkDigests.md5().digest(body)))) {
         throw new AssertionError("found %s, expected %s".formatted(entry, key));
       }
     }
@@ -223,7 +223,7 @@ class LargeClusterIT {
       xml.append("<Object><Key>").append(key(folder, number)).append("</Key></Object>");
     }
     var body = xml.append("</Delete>").toString().getBytes(StandardCharsets.UTF_8);
-    var md5 = Base64.getEncoder().encodeToString(Md5.jdk().digest(body));
+    var md5 = Base64.getEncoder().encodeToString(JdkDigests.md5().digest(body));
     assertThat(client.send("POST", BUCKET, "delete=", body, "content-md5", md5).body())
         .doesNotContain("<Error>");
   }

@@ -43,7 +43,9 @@ final class Changes {
     this.rack = rack;
     this.script = script;
     this.random = random;
-    hasEqualDrives = random.nextInt(3) == 0;
+    hasEqualDrives =
+        random.nextInt(3) == 0
+            || script.steps().stream().anyMatch(step -> step.act() == Script.Act.UNPLUG_DRIVES);
   }
 
   private int anySize() {

@@ -75,6 +75,16 @@ final class Contents {
     }
   }
 
+  /** Returns true if each object is served at the first attempt. */
+  boolean areReadable(Service gateway) throws InterruptedException {
+    for (var path : lengths.keySet()) {
+      if (gateway.send("GET", path, EMPTY).status() != 200) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   private static byte[] body(String path, int length) {
     int from = Math.floorMod(path.hashCode(), NOISE.length - length);
     return Arrays.copyOfRange(NOISE, from, from + length);

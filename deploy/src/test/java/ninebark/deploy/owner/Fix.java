@@ -3,7 +3,7 @@ package ninebark.deploy.owner;
 import java.util.List;
 
 /**
- * The fixes of faults of release 0.2.0, each with the edits that turn it off and a history that
+ * The fixes of faults of earlier releases, each with the edits that turn it off and a history that
  * must then fail.
  */
 enum Fix {
@@ -34,6 +34,12 @@ enum Fix {
           "setup/plan/ListedDisks",
           "var knownIds =",
           "if (!layout.isEmpty()) return LocalDisks.extend(data.root(), data.cluster(), known, layout, config.disk(), UUID::randomUUID); var knownIds =")),
+
+  /** The two ends of a cut link released each other's handoff disks, as if those were empty. */
+  KEPT_HANDOFF_DISKS(
+      "31:SYSTEM_DISK:3:CUT_LINK+KILL",
+      "false alarm",
+      new Edit("process/StoreCore", "data::isBehindBrokenLink", "_ -> false")),
 
   /** Each folder of a cluster counted as a drive. */
   PHYSICAL_DRIVES(

@@ -59,6 +59,7 @@ final class History {
       settle();
       contents.upload(rack.gateway());
       status = settle();
+      rack.hasLostDrives = false;
       collectPromises();
     }
     await(
@@ -77,7 +78,7 @@ final class History {
     boolean hasDrives = !computer.drives.isEmpty();
     boolean isPossible =
         switch (act) {
-          case JOIN, CHANGE_CLOCK -> true;
+          case JOIN, CHANGE_CLOCK, CUT_LINK, UNPLUG_DRIVES -> true;
           case ADD_DRIVE, FOLLOW_NOTES -> hasDrives || !status.isCluster();
           case FILL, CHOOSE_PARITY, MOVE_DRIVES, SWAP_DRIVES -> hasDrives;
           case DRAIN_DRIVE, CANCEL_DRAIN -> computer.drives.size() > 1;
@@ -105,6 +106,15 @@ final class History {
       case SWAP_DRIVES -> changes.remount(computer, true);
       case LOSE_SYSTEM_DISK -> changes.loseDataFolder(computer);
       case FILL -> fillUsableSpace();
+      case UNPLUG_DRIVES -> new Alarms(rack, contents, random).unplugDrives(computer);
+      case CUT_LINK -> {
+        while (rack.computers.size() < 3) {
+          changes.join(Optional.empty());
+          rack.start();
+          settle();
+        }
+        promises.add(new Alarms(rack, contents, random).cutLink());
+      }
       case CHANGE_CLOCK -> {
         computer.clockError = Duration.ofDays(Script.pick(random, List.of(-30, 30, 400)));
         await(rack, "notices the wrong clock", status -> status.says("clock"));

@@ -33,10 +33,13 @@ class OwnerModelTest {
     play(
         "-XX:TieredStopAtLevel=1",
         List.of(
+            Fix.KEPT_HANDOFF_DISKS.script,
             Fix.RENEWED_SHARES.script,
             "21:ONLY_DRIVES:2:LOSE_SYSTEM_DISK+KILL,SWAP_DRIVES+KILL",
             "1:ONLY_DRIVES:6:SWAP_DRIVES,CHOOSE_PARITY+KILL",
+            "17:SYSTEM_DISK:2:FOLLOW_NOTES,CANCEL_DRAIN+KILL",
             "1003:SYSTEM_DISK:4:DRAIN_DRIVE+FULL",
+            "32:SYSTEM_DISK:4:UNPLUG_DRIVES",
             "1006:ONE_FOLDER:3:ADD_DRIVE+KILL,FILL"));
   }
 

@@ -29,6 +29,10 @@ final class Rack {
   record Image(List<Computer> computers, List<Volume> volumes, Path copies) {}
 
   final List<Computer> computers = new ArrayList<>();
+
+  /** True from the loss of a drive until the store has no warning any more. */
+  boolean hasLostDrives;
+
   private final Path folder;
   private final List<Volume> mounted = new ArrayList<>();
   private final Map<Computer, Service> services = new LinkedHashMap<>();
@@ -78,6 +82,7 @@ final class Rack {
   void destroy(Volume drive) throws IOException {
     if (mounted.remove(drive)) {
       drive.destroy();
+      hasLostDrives = true;
     }
   }
 
@@ -176,21 +181,30 @@ final class Rack {
   }
 
   Status status() {
-    var status = new Status(JsonMapper.shared().readTree(insist("/status", "")));
+    return statusAt(computers.getFirst());
+  }
+
+  Status statusAt(Computer computer) {
+    var status = new Status(JsonMapper.shared().readTree(insist(computer, "/status", "")));
     if (!status.toString().equals(lastStatus)) {
       lastStatus = status.toString();
       Journal.note("sees " + status);
     }
+    Alarms.requireCauses(status, hasLostDrives);
     return status;
   }
 
   /** Repeats a command until the store accepts it, and returns the response. */
   String insist(String path, String query) {
+    return insist(computers.getFirst(), path, query);
+  }
+
+  private String insist(Computer computer, String path, String query) {
     var text = new AtomicReference<String>();
     Waiting.awaitAsserted(
         History.TIMEOUT,
         () -> {
-          var response = gateway().admin(path, query);
+          var response = service(computer).admin(path, query);
           assertThat(response.status())
               .as("%s?%s: %s", path, query, response.text())
               .isEqualTo(200);
@@ -216,7 +230,9 @@ final class Rack {
 
   /** Replaces everything by an image, which is used up. The machines are off afterwards. */
   void restore(Image image) throws Exception {
+    boolean hadLostDrives = hasLostDrives;
     clear();
+    hasLostDrives = hadLostDrives;
     computers.addAll(image.computers);
     for (var volume : image.volumes) {
       volume.mountCopy(image.copies);

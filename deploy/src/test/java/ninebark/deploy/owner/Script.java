@@ -28,7 +28,9 @@ record Script(long seed, Layout layout, int driveCount, List<Step> steps) {
     ONLY_DRIVES
   }
 
-  /** The acts of the owner. Those from {@link #JOIN} on need or make a cluster. */
+  /**
+   * The acts of the owner. Those from {@link #JOIN} to {@link #CUT_LINK} need or make a cluster.
+   */
   enum Act {
     ADD_DRIVE,
     DRAIN_DRIVE,
@@ -47,7 +49,10 @@ record Script(long seed, Layout layout, int driveCount, List<Step> steps) {
     LEAVE,
     LOSE_MACHINE,
     LOSE_MAJORITY,
-    CHANGE_ADDRESSES
+    CHANGE_ADDRESSES,
+    /** This and the next act need a certain store, so no seed draws them; see {@link Alarms}. */
+    CUT_LINK,
+    UNPLUG_DRIVES
   }
 
   /** The event that strikes while the store is still working on an act. */
@@ -98,7 +103,7 @@ record Script(long seed, Layout layout, int driveCount, List<Step> steps) {
                 Layout.ONLY_DRIVES,
                 Layout.ONLY_DRIVES));
     var ofCluster = EnumSet.range(Act.JOIN, Act.CHANGE_ADDRESSES);
-    var ofServer = EnumSet.complementOf(ofCluster);
+    var ofServer = EnumSet.range(Act.ADD_DRIVE, Act.CHOOSE_PARITY);
     boolean isCluster = seed % SEEDS_PER_CLUSTER == 0;
     var acts =
         isCluster
@@ -106,7 +111,7 @@ record Script(long seed, Layout layout, int driveCount, List<Step> steps) {
                 Act.JOIN,
                 pick(random, List.of(Act.JOIN, Act.JOIN, Act.JOIN, Act.LEAVE)),
                 pick(random, ofCluster),
-                pick(random, EnumSet.allOf(Act.class)))
+                pick(random, EnumSet.range(Act.ADD_DRIVE, Act.CHANGE_ADDRESSES)))
             : Stream.generate(() -> pick(random, ofServer)).limit(3).toList();
     var mishaps = List.of(Mishap.NONE, Mishap.NONE, Mishap.KILL, Mishap.KILL, Mishap.LOSS);
     return new Script(

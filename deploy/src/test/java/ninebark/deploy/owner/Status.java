@@ -22,6 +22,13 @@ record Status(JsonNode json) {
     return findings().stream().filter(one -> one.level() != Finding.Level.OK).toList();
   }
 
+  List<String> critical() {
+    return findings().stream()
+        .filter(one -> one.level() == Finding.Level.CRITICAL)
+        .map(Finding::what)
+        .toList();
+  }
+
   boolean says(String text) {
     return findings().stream().anyMatch(one -> one.what().contains(text));
   }

@@ -3,16 +3,26 @@ package ninebark.deploy.packaging;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
+import javax.crypto.Cipher;
+import javax.crypto.spec.SecretKeySpec;
+import javax.management.ObjectName;
 import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.Program;
+import ninebark.erasure.Codecs;
+import ninebark.erasure.Scheme;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,6 +76,7 @@ class LauncherTest {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
   @TempDir Path folder;
+  private String javaOptions = "";
   private Path launcherFile = Path.of("package/ninebark").toAbsolutePath();
 
   @Test
@@ -153,13 +164,7 @@ class LauncherTest {
   void the_settings_follow_the_cores_within_the_memory(
       int cores, int memoryGib, String limits, int heapMib, int youngMib, int arenas)
       throws Exception {
-    launcherFile =
-        Files.writeString(
-            folder.resolve("launcher"),
-            Files.readString(launcherFile).replaceAll("/proc/(self/)?|/sys/fs/cgroup", "./"));
-    script("nproc", "echo " + cores);
-    Files.writeString(folder.resolve("meminfo"), "MemTotal: " + (memoryGib << 20) + " kB\n");
-    Files.writeString(folder.resolve("cgroup"), "2:cpu,cpuacct:/pod\n1:memory:/pod\n0::/pod\n");
+    simulateMachine(cores, memoryGib);
     for (var limit : Pattern.compile("([^;]+)=([^;]+)").matcher(limits).results().toList()) {
       var file = folder.resolve(limit.group(1));
       Files.createDirectories(file.getParent());
@@ -171,6 +176,87 @@ class LauncherTest {
             "-Xmx" + heapMib + "m",
             "-XX:MaxNewSize=" + youngMib + "m",
             "and " + arenas + " arenas");
+  }
+
+  private void simulateMachine(int cores, int memoryGib) throws IOException {
+    launcherFile =
+        Files.writeString(
+            folder.resolve("launcher"),
+            Files.readString(launcherFile).replaceAll("/proc/(self/)?|/sys/fs/cgroup", "./"));
+    script("nproc", "echo " + cores);
+    Files.writeString(folder.resolve("meminfo"), "MemTotal: " + (memoryGib << 20) + " kB\n");
+    Files.writeString(folder.resolve("cgroup"), "2:cpu,cpuacct:/pod\n1:memory:/pod\n0::/pod\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "3, '', true, true",
+    "4, '', false, false",
+    "2, -XX:+TieredCompilation, false, true",
+    "2, -Xmx1g -XX:+UseG1GC, true, false"
+  })
+  void few_cores_get_other_compilers_and_another_collector_unless_the_owner_chooses(
+      int cores, String chosen, boolean isReserved, boolean isSerial) throws Exception {
+    simulateMachine(cores, 8);
+    javaOptions = chosen;
+    var flags = output("recover");
+    assertThat(flags.contains("MaxNodeLimit")).isEqualTo(isReserved);
+    assertThat(flags.contains("Tier3")).isEqualTo(isReserved);
+    assertThat(flags.contains("UseSerialGC")).isEqualTo(isSerial);
+  }
+
+  /** A renamed method or another JDK could silently make these loops many times slower. */
+  @Test
+  void on_few_cores_a_real_jvm_optimizes_the_byte_loops_and_not_the_other_code() throws Exception {
+    simulateMachine(2, 8);
+    var command = new ArrayList<String>();
+    command.add(Path.of(System.getProperty("java.home"), "bin/java").toString());
+    Pattern.compile("-XX:\\S+")
+        .matcher(output("recover"))
+        .results()
+        .forEach(flag -> command.add(flag.group()));
+    command.addAll(
+        List.of(
+            "-Xbatch", "-cp", System.getProperty("java.class.path"), ByteLoops.class.getName()));
+    var jvm = new ProcessBuilder(command).redirectErrorStream(true).start();
+
+    assertThat(new String(jvm.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+        .contains(
+            " 4 0 sun.security.provider.MD5.implCompress(",
+            " 4 0 sun.security.provider.SHA2.implCompress(",
+            " 4 0 com.sun.crypto.provider.GHASH.",
+            " 4 0 ninebark.erasure.kernel.TableKernel",
+            " 4 0 ninebark.storagenode.task.Reconstruction.add(",
+            " 1 0 java.security.MessageDigest.digest(")
+        .doesNotContain(" 4 0 java.");
+    assertThat(jvm.waitFor()).isZero();
+  }
+
+  /** Runs loops over bytes, and prints the tier and the state of each compiled method. */
+  static final class ByteLoops {
+    void main() throws Exception {
+      var bytes = new byte[1024];
+      var shards = new MemorySegment[6];
+      Arrays.setAll(shards, _ -> Arena.global().allocate(bytes.length, 64));
+      var codec = Codecs.named("table", Scheme.rs(4, 2));
+      var cipher = Cipher.getInstance("AES/GCM/NoPadding");
+      var add =
+          Class.forName("ninebark.storagenode.task.Reconstruction")
+              .getDeclaredMethod("add", MemorySegment.class, MemorySegment.class);
+      add.setAccessible(true);
+      for (int round = 0; round < 3000; round++) {
+        MessageDigest.getInstance("MD5").digest(bytes);
+        MessageDigest.getInstance("SHA-256").digest(bytes);
+        cipher.init(Cipher.ENCRYPT_MODE, new SecretKeySpec(bytes, 0, 32, "AES"));
+        cipher.doFinal(bytes);
+        codec.encode(shards, bytes.length);
+        add.invoke(null, shards[0], shards[1]);
+      }
+      var commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
+      IO.println(
+          ManagementFactory.getPlatformMBeanServer()
+              .invoke(commands, "compilerCodelist", null, null));
+    }
   }
 
   @Test
@@ -246,7 +332,11 @@ class LauncherTest {
     launcher.environment().put("NINEBARK_SECRET_KEY", "secret");
     launcher.environment().put("MINIO_VOLUMES", "/drives");
     launcher.environment().put("PATH", folder + ":" + System.getenv("PATH"));
-    launcher.environment().keySet().removeAll(List.of("MALLOC_ARENA_MAX", "NINEBARK_JAVA_OPTS"));
+    launcher
+        .environment()
+        .keySet()
+        .removeAll(List.of("MALLOC_ARENA_MAX", "JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS"));
+    launcher.environment().put("NINEBARK_JAVA_OPTS", javaOptions);
     return launcher.start();
   }
 

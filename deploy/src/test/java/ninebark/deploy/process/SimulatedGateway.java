@@ -41,7 +41,6 @@ import ninebark.gateway.access.Accounts;
 import ninebark.gateway.client.S3Provider;
 import ninebark.gateway.events.destination.DestinationConfig;
 import ninebark.gateway.http.message.QueryParameters;
-import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.remote.replication.SiteStatus;
@@ -179,9 +178,7 @@ public final class SimulatedGateway {
     map = core.map();
     removed = around.removed;
     workers = new StoreWorkers(inputs, core, this::runningReads);
-    service =
-        new S3Service(
-            inputs, workers, Optional.empty(), Md5.JDK, AuditLog.NONE, config::drainTimeout);
+    service = new S3Service(inputs, workers, Optional.empty(), AuditLog.NONE, config::drainTimeout);
     service
         .gateway
         .minio()
@@ -251,6 +248,7 @@ public final class SimulatedGateway {
             Optional.empty(),
             () -> new IndexInspector.Inspection(0, List.of()),
             _ -> {},
+            _ -> false,
             _ -> new GarbageSurvey.Answers(List.of(), false)));
   }
 

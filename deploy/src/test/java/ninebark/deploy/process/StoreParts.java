@@ -11,6 +11,7 @@ import ninebark.metadata.Index;
 import ninebark.scrubber.Scrubber;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Stripes;
+import ninebark.storagenode.wire.StorageNodes;
 
 /** Gives tests in other packages the parts of a running store. */
 public record StoreParts(Store store) {
@@ -62,5 +63,9 @@ public record StoreParts(Store store) {
 
   public String metrics() {
     return store.admin.metrics();
+  }
+
+  public StorageNodes nodes() {
+    return store.admin.data.cluster().orElseThrow().nodes;
   }
 }

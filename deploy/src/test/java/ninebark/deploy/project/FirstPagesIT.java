@@ -28,7 +28,7 @@ class FirstPagesIT {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```(sh|console)\n(.*?)^```");
   private static final Pattern SERVER =
       Pattern.compile("(?:\\w+=\\S+ )*(?:\\./)?ninebark server\\b.*");
-  private static final Pattern UPLOAD = Pattern.compile("Upload a file.*\n\n(.+)\n");
+  private static final Pattern UPLOAD = Pattern.compile("Upload a file.*\n((?:.+\n)+)\n");
 
   /** Adds only free ports and short measurements to the commands, in the gate of one coder. */
   private static final String LAUNCHER =
@@ -169,7 +169,9 @@ class FirstPagesIT {
   private String[] comparable(String text) {
     return text.replace(folder + "/mnt", "/mnt")
         .replace(folder.toString(), "/srv")
-        .replaceAll("after [\\d.]+ s|127\\.0\\.0\\.1:\\d+|\\b[A-Z\\d]{20}\\b", "")
+        .replaceAll(
+            "after [\\d.]+ s.*|next step .*|about \\S+ \\w+|127\\.0\\.0\\.1:\\d+|\\b[A-Z\\d]{20}\\b",
+            "")
         .lines()
         .filter(line -> !line.isBlank() && !line.equals("..."))
         .toArray(String[]::new);

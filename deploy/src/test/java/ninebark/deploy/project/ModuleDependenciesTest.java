@@ -271,7 +271,7 @@ class ModuleDependenciesTest {
               + "|java\\.nio\\.channels\\.\\w*(Socket|Datagram)Channel|javax\\.naming\\.\\w+\\.Initial\\w+"
               + "|io\\.netty\\.bootstrap\\.Bootstrap|com\\.unboundid\\.ldap\\.sdk\\.LDAPConnection\\w*"
               + "|com\\.nimbusds\\..*(Retriever|RemoteJWKSet|URLBased\\w+)|io\\.opentelemetry\\.exporter\\..*"
-              + "|(org\\.apache\\.kafka|io\\.nats|com\\.rabbitmq|org\\.eclipse\\.paho|redis\\.clients)\\..*");
+              + "|(org\\.apache\\.kafka|io\\.nats|com\\.rabbitmq|org\\.eclipse\\.(paho|angus)|redis\\.clients)\\..*");
 
   /**
    * A new HTTP client should be a WebClient. Others must limit size and time of responses
@@ -285,6 +285,7 @@ class ModuleDependenciesTest {
             entry("WebConnections", "WebConnections"),
             entry("OriginClient", "OriginClient"),
             entry("LdapDirectory", "LdapDirectory"),
+            entry("MailSender", "MailSender"),
             entry("TraceExport", "LoggedExporter"),
             entry("AmqpQueue", "DestinationKind"),
             entry("KafkaTopic", "DestinationKind"),

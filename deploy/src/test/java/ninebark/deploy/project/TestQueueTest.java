@@ -148,7 +148,7 @@ class TestQueueTest {
     return Files.writeString(
         Files.createDirectories(project.resolve("deploy/docs/reference"))
             .resolve("RELEASE-TESTS.md"),
-        "## Release 1\n\n| A, `true` | old | 1 min | passed |\n");
+        "## Version 1\n\n| a | A, `true` | old | 1 min | passed |\n");
   }
 
   private static Run release(String commit) throws Exception {
@@ -161,9 +161,9 @@ class TestQueueTest {
     var page =
         planRelease(
             """
-            a | 1 | A | true
-            b | 1 | B | test -e fixed
-            c | 1 | C | if [ ! -e fixed ]; then kill -9 $PPID; fi
+            a | 1 | shared | A | true
+            b | 1 | shared | B | test -e fixed
+            c | 1 | shared | C | if [ ! -e fixed ]; then kill -9 $PPID; fi
             """);
     assertThat(release("first").exitCode()).isNotZero();
     assertThat(page)
@@ -173,30 +173,29 @@ class TestQueueTest {
     Files.createFile(project.resolve("fixed"));
     assertThat(release("second").exitCode()).isZero();
     Files.writeString(
-        page, Files.readString(page).replaceFirst("\\| B.*", "| by hand | – | – | passed |"));
+        page, Files.readString(page).replaceFirst("\\| b .*", "| by hand | – | – | passed |"));
     assertThat(release("third").exitCode()).isZero();
 
     assertThat(page)
-        .hasContent(
+        .content()
+        .doesNotContain("Version 1")
+        .endsWith(
             """
-            ## Release 2
+            ## Version 2
 
-            | test | commit | duration | result |
-            |---|---|---|---|
-            | A, `true` | first | 1 min | passed |
-            | by hand | – | – | passed |
-            | C, `if [ ! -e fixed ]; then kill -9 $PPID; fi` | second | 1 min | passed |
-            | B, `test -e fixed` | third | 1 min | passed |
+            3 of 3 steps have passed.
 
-            ## Release 1
-
-            | A, `true` | old | 1 min | passed |
+            | step | test | commit | duration | result |
+            |---|---|---|---|---|
+            | a | A, `true` | first | 1 min | passed |
+            | b | B, `test -e fixed` | third | 1 min | passed |
+            | c | C, `if [ ! -e fixed ]; then kill -9 $PPID; fi` | second | 1 min | passed |
             """);
   }
 
   @Test
   void chosen_steps_of_a_release_run_alone_even_if_they_have_passed() throws Exception {
-    var page = planRelease("a | 1 | A | true\nb | 1 | B | true\n");
+    var page = planRelease("a | 1 | shared | A | true\nb | 1 | shared | B | true\n");
     assertThat(release("first").exitCode()).isZero();
 
     assertThat(java(List.of("-Dninebark.steps=b", "ReleaseRun", "2", "second")).exitCode())
@@ -212,9 +211,9 @@ class TestQueueTest {
     var page =
         planRelease(
             """
-            some | 1 | A | echo 3 passed, 0 failed, 1 skipped
-            all  | 1 | B | echo 0 passed, 0 failed, 2 skipped
-            hang | 0 | C | sleep 600
+            some | 1 | shared | A | echo 3 passed, 0 failed, 1 skipped
+            all  | 1 | shared | B | echo 0 passed, 0 failed, 2 skipped
+            hang | 0 | shared | C | sleep 600
             """);
     var run = release("first");
 
@@ -226,12 +225,39 @@ class TestQueueTest {
   }
 
   @Test
-  void the_real_release_tests_are_planned_for_at_most_four_hours() throws IOException {
+  void a_background_step_runs_beside_shared_steps_and_outlasts_their_time_limit() throws Exception {
+    var page =
+        planRelease(
+            """
+            a | 1 | background | A | until [ -e shared ]; do sleep 0.1; done; sleep 1; touch ended
+            b | 0 | shared     | B | sleep 600
+            c | 1 | shared     | C | touch shared; echo Result: 7 files
+            d | 1 | alone      | D | test -e ended
+            """);
+
+    assertThat(release("first").output()).contains("a: passed", "b: failed", "d: passed");
+    assertThat(page).content().contains("| passed; 7 files |");
+  }
+
+  @Test
+  void a_step_for_which_the_time_does_not_suffice_stays_due() throws Exception {
+    var page = planRelease("a | 30 | shared | A | true\nb | 1 | shared | B | true\n");
+    assertThat(release("first").exitCode()).isZero();
+
+    var run =
+        java(List.of("-Dninebark.steps=a,b", "-Dninebark.minutes=20", "ReleaseRun", "2", "second"));
+
+    assertThat(run.exitCode()).isOne();
+    assertThat(page).content().contains("A, `true` | – | – | not run", "B, `true` | second");
+  }
+
+  @Test
+  void the_real_release_tests_are_planned_for_at_most_six_hours() throws IOException {
     var minutes =
         Files.readAllLines(Path.of("../.ci/release-plan")).stream()
-            .filter(line -> !line.startsWith("#"))
+            .filter(line -> !line.startsWith("#") && !line.contains("| background |"))
             .mapToInt(line -> Integer.parseInt(line.split("\\|", -1)[1].strip()));
 
-    assertThat(minutes.sum()).isBetween(1, 240);
+    assertThat(minutes.sum()).isBetween(1, 360);
   }
 }

@@ -58,6 +58,11 @@ class ReleasedFormatsTest {
       contents.assertAt(store.endpoint());
       contents.assertWritableAt(store.endpoint());
       var _ = store.reencode("STANDARD");
+      // Release 0.3.0 had no alerts.
+      if (!release.equals("0.3.0")) {
+        assertThat(CommandOutput.printed(0, "alerts", "list", "--data=" + sample.file("server")))
+            .contains(SampleWriter.OWNER_ADDRESS);
+      }
     }
     assertServerHas(contents);
     CommandOutput.printed(0, "check", "audit", "" + sample.file("server/audit"));

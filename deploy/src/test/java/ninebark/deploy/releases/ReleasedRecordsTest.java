@@ -38,6 +38,9 @@ class ReleasedRecordsTest {
   /** The JSON documents, and the names from which keys and rows are derived. */
   private static final List<String> WITHOUT_CODEC =
       List.of(
+          "deploy.admin.alerts.AlertState",
+          "deploy.admin.alerts.AlertStorage$Receivers",
+          "deploy.admin.alerts.AlertStorage$Saved",
           "deploy.admin.status.Links",
           "deploy.admin.status.ShareReport",
           "deploy.membership.Applicant",

@@ -34,6 +34,8 @@ import software.amazon.awssdk.core.sync.RequestBody;
 
 /** Fills a {@link ReleaseSample} with each kind of version, setting, identity and row. */
 record SampleWriter(ReleaseSample sample) {
+  static final String OWNER_ADDRESS = "owner@example.org";
+
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int SHORT_STRIPE_BYTES = 128 << 10;
 
@@ -54,10 +56,29 @@ record SampleWriter(ReleaseSample sample) {
 
   void write() throws Exception {
     Files.writeString(sample.file("settings.yaml"), SETTINGS);
+    writePackAndHoles();
     writeServer();
     writeHeldServer();
     writeCluster();
     writeMachines();
+  }
+
+  /** Packs a stripe and bodies from the index, and erases a stripe between shards that stay. */
+  private void writePackAndHoles() throws Exception {
+    try (var store =
+        TestStore.start(sample.file("server"), SETTINGS + "garbage-collection: {grace: 0 s}")) {
+      var requests = new TextRequests(store.endpoint());
+      var _ =
+          requests.sendAll(
+              Stream.of("PUT /plain", "PUT /plain/packed " + "old key ".repeat(2_500)));
+      // Bodies leave the index only if they fill a pack of 64 KiB.
+      var _ =
+          requests.sendAll(
+              Stream.of("", "-2", "-3", "-4", "-5")
+                  .map(suffix -> "PUT /plain/moved" + suffix + " " + "inline ".repeat(2_000)));
+      assertThat(store.reencode("STANDARD").get("reencodedVersions").asInt()).isEqualTo(6);
+      Await.await(TIMEOUT, () -> store.pages().metric("ninebark_disk_reclaimed_bytes_total") > 0);
+    }
   }
 
   private void writeServer() throws Exception {
@@ -65,13 +86,11 @@ record SampleWriter(ReleaseSample sample) {
     SampleContents contents;
     try (var store = sample.startServer()) {
       var requests = new TextRequests(store.endpoint());
-      var _ =
-          requests.sendAll(
-              Stream.of("PUT /plain", "PUT /plain/packed " + "old key ".repeat(2_500)));
-      var _ = store.reencode("STANDARD");
       CommandOutput.printed(0, "keys", "root", "rotate", data);
       CommandOutput.printed(0, "keys", "root", "backup", "" + sample.file("saved.key"), data);
       contents = fill(store.endpoint(), data);
+      CommandOutput.printed(
+          0, "alerts", "add", "sample", "smtp://127.0.0.1:1", "--to=" + OWNER_ADDRESS, data);
       removeReplicatedVersion(requests, data);
       var tiers = new StoreTiers(sample.file("server"), BOTH_KEYS);
       tiers.succeed("add", "GLACIER_IR", "--to=" + sample.url("tier"));
@@ -156,7 +175,9 @@ record SampleWriter(ReleaseSample sample) {
   private void writeCluster() throws Exception {
     try (var cluster = sample.startCluster()) {
       var requests = new TextRequests(cluster.endpoint());
-      var _ = requests.sendAll(Stream.of("PUT /plain", "PUT /plain/packed small"));
+      var _ =
+          requests.sendAll(
+              Stream.of("PUT /plain", "PUT /plain/packed small", "PUT /plain/moved small"));
       var _ = cluster.split("plain", new ObjectKey("p"));
       fill(cluster.endpoint(), "--data=" + sample.file("cluster"))
           .write(sample.file("cluster.json"));

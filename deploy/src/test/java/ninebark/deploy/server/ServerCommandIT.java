@@ -1,6 +1,7 @@
 package ninebark.deploy.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -30,12 +31,20 @@ class ServerCommandIT {
   @Test
   void the_start_text_has_the_endpoint_the_guarantees_and_an_upload_command() throws Exception {
     try (var store = StoreProcess.start(folder.resolve("data"), StoreProcess.Options.PLAIN)) {
+      Await.await(TIMEOUT, () -> store.output().contains("aws s3"));
+      assertThat(
+              store
+                  .output()
+                  .lines()
+                  .dropWhile(line -> !line.contains("is ready"))
+                  .filter(line -> !line.isBlank()))
+          .hasSizeBetween(10, 13);
       assertThat(store.output())
           .contains(StoreProcess.ACCESS_KEY)
           .doesNotContain(StoreProcess.SECRET_KEY)
-          .contains("RS(6,2) survives 2 damaged shards; after a day")
+          .contains("version", "usable space", "all data is lost with the only drive")
           .contains("aws s3");
-      assertThat(store.log()).doesNotContain(StoreProcess.SECRET_KEY);
+      assertThat(store.log()).doesNotContain(StoreProcess.SECRET_KEY, "feature level");
       assertThat(store.stop()).isZero();
     }
   }
@@ -140,6 +149,11 @@ class ServerCommandIT {
         var http = HttpClient.newHttpClient()) {
       s3.createBucket(r -> r.bucket("seen"));
       s3.putObject(r -> r.bucket("seen").key("k"), RequestBody.fromString("v"));
+      try (var mistaken = StoreProcess.client(store.admin())) {
+        assertThatThrownBy(mistaken::listBuckets)
+            .hasMessageContaining("port " + store.endpoint().getPort());
+      }
+      Await.await(TIMEOUT.multipliedBy(2), () -> store.metric("ninebark_bucket_size_bytes") == 1);
       var statuses = new ArrayList<Integer>();
       for (var path : List.of("/health/live", "/health/ready", "/metrics", "/status")) {
         var request = HttpRequest.newBuilder(URI.create(store.admin() + path)).build();

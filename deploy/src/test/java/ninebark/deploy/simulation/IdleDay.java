@@ -34,6 +34,7 @@ import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.services.admin.AdminAuthorizer;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.metadata.lifecycle.TierAdmin;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.provider.ProviderAccess;
 import org.assertj.core.api.SoftAssertions;
@@ -57,12 +58,11 @@ final class IdleDay {
   /** The threads through which two sites notice the loss of each other. */
   private static final String SITES = "report to a second site|list of second sites|gateway-.*";
 
-  /** The threads that write the hourly restore point of a backup, and the snapshot after it. */
-  private static final String RESTORE_POINTS =
-      "backup|index snapshots|index-mirror-.*|disk-.*|status collector";
-
+  private static final String TIER = "COLD";
   private static final String PLANTED = "planted poll";
   private static final String SLEEP = TestStore.FEW_DISKS + "disk: {sleep: true}\n";
+  private static final String ALERTS =
+      "alerts: {hook: {kind: webhook, url: 'http://%1$s:9'}, alive: {kind: heartbeat, url: 'http://%1$s:9'}}\n";
   private static final String RULE =
       "<LifecycleConfiguration><Rule><Filter><Prefix>old</Prefix></Filter><Status>Enabled</Status><Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>";
 
@@ -75,13 +75,16 @@ final class IdleDay {
   private final Server sleeping;
   private final Server source;
   private final Server target;
+  private final Server provider;
 
   private IdleDay(Path folder) throws Exception {
     SimulatedSockets.use(network);
     client.boot();
     // The counted day begins at 23:00, so that the expiry follows soon after it.
     pass(Duration.ofHours(10));
-    sleeping = new Server(folder.resolve("sleeping"), SLEEP);
+    sleeping =
+        new Server(
+            folder.resolve("sleeping"), SLEEP + ALERTS.formatted(client.address.getHostAddress()));
     sleeping.fill(100_000);
     // New objects move into packs after a day, and re-encoding looks at the resulting snapshot a
     // day later.
@@ -91,7 +94,8 @@ final class IdleDay {
 
     source = new Server(folder.resolve("source"), SLEEP);
     target = new Server(folder.resolve("target"), SLEEP);
-    startCopies(new Server(folder.resolve("provider"), SLEEP));
+    provider = new Server(folder.resolve("provider"), SLEEP);
+    startCopies();
     pass(Duration.ofHours(1));
   }
 
@@ -114,7 +118,7 @@ final class IdleDay {
     }
   }
 
-  private void startCopies(Server provider) throws Exception {
+  private void startCopies() throws Exception {
     source.fill(1_000);
     source.put("/photos?lifecycle", RULE);
     source.parts.rootKey().backUp(source.folder.resolveSibling("root.key"));
@@ -124,6 +128,12 @@ final class IdleDay {
     source.command(
         BackupEndpoints.START,
         new BackupEndpoints.Start(backup, Duration.ofDays(30).toSeconds(), false));
+    provider.put("/tier", "");
+    source.command(
+        "/tiers/add",
+        TierAdmin.Settings.of(TIER, provider.url(9000) + "/tier", key.accessKeyId(), key.secret()));
+    source.put("/archive", "");
+    source.put("/archive/" + TIER, "x".repeat(200_000));
     source.command(
         "/replication/start",
         new TargetStore(
@@ -160,11 +170,19 @@ final class IdleDay {
       System.out.printf("%s; %.0f entries%n", server.summary(), server.entryCount());
     }
     softly.assertThat(plain.polls(RATIS)).containsOnlyKeys("plain/" + PLANTED);
-    softly.assertThat(sleeping.polls(RATIS)).isEmpty();
-    softly.assertThat(source.polls(RATIS + "|" + SITES + "|" + RESTORE_POINTS)).isEmpty();
+    softly.assertThat(sleeping.polls(RATIS + "|heartbeat")).isEmpty();
+    softly.assertThat(source.polls(RATIS + "|" + SITES + "|backup|tier .*")).isEmpty();
+    softly
+        .assertThat(source.polls(RATIS + "|" + SITES).values())
+        .as("each round of a backup or a tier waits for several answers of its provider")
+        .allMatch(count -> count < 3 * MAX_WAKE_UPS);
     softly.assertThat(target.polls(RATIS + "|" + SITES)).isEmpty();
 
     softly.assertThat(plain.writtenHours.remove("probe")).as("hours with probes").isEqualTo(24);
+    softly
+        .assertThat(plain.probeCount)
+        .as("probes of the index, of one disk, and of the others on its drive after some work")
+        .isLessThan(3 * 24);
     softly
         .assertThat(plain.entryCount())
         .as("entries for four consistency checks, and the re-encoding after the first day")
@@ -175,9 +193,11 @@ final class IdleDay {
         .as("hours with the re-encoding after the first day")
         .allMatch(count -> count <= 2);
     softly
-        .assertThat(source.entryCount())
-        .as("entries for hourly restore points and their snapshots")
-        .isLessThanOrEqualTo(24 * 32);
+        .assertThat(source.writtenHours.values())
+        .as("hours with the work after midnight, and with the re-encoding after the first day")
+        .isNotEmpty()
+        .allMatch(count -> count <= 4);
+    softly.assertThat(source.metric("ninebark_tier_problems")).isZero();
     softly.assertThat(source.metric("ninebark_backup_delay_seconds")).isZero();
     softly.assertThat(source.metric("ninebark_backup_problems")).isZero();
     softly.assertThat(source.metric("ninebark_replication_unverified_sites")).isZero();
@@ -195,17 +215,27 @@ final class IdleDay {
         .assertThat(target.send("s3", "GET", "/photos/late", "").body())
         .isEqualTo("after the rest");
     softly.assertThat(source.metric("ninebark_backup_problems")).isZero();
-    pass(Duration.ofHours(1));
+    pass(Duration.ofMinutes(30));
   }
 
   private void checkFaults() throws Exception {
+    provider.host.kill();
+    source.beginCounting();
+    pass(Activity.CHECK_INTERVAL);
+    softly.assertThat(source.metric("ninebark_backup_problems")).isPositive();
+    softly.assertThat(source.metric("ninebark_tier_problems")).isPositive();
+    softly
+        .assertThat(source.entryCount())
+        .as("entries while the provider is offline")
+        .isLessThan(40);
+
     plain.loseDisk();
     sleeping.loseDisk();
     source.host.kill();
     softly
         .assertThat(sleeping.send(AdminAuthorizer.SERVICE, "GET", "/status", "").body())
         .as("the first status after a rest")
-        .contains("is offline");
+        .contains("is offline", "alerts do not reach the receiver alive");
     sleeping.host.kill();
     pass(Duration.ofMinutes(3));
     softly.assertThat(target.metric("ninebark_replication_unverified_sites")).isOne();
@@ -242,6 +272,8 @@ final class IdleDay {
     /** The number of hours in which files were written, by their names. */
     final Map<String, Integer> writtenHours = new TreeMap<>();
 
+    int probeCount;
+
     private final Map<Thread, Integer> wakeUps = new HashMap<>();
     private final Map<Path, FileTime> modified = new HashMap<>();
     private double entriesBefore;
@@ -263,20 +295,20 @@ final class IdleDay {
       var body = text.getBytes(UTF_8);
       var digest =
           Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(body));
-      var headers = Headers.builder().add("content-md5", digest).build();
+      var headers =
+          Headers.builder()
+              .add("content-md5", digest)
+              .add("x-amz-storage-class", path.endsWith(TIER) ? TIER : "STANDARD")
+              .build();
       var uri = URI.create(url(service.equals("s3") ? 9000 : 9001) + path);
       var request = TestStore.ROOT.request(service, method, uri, headers, body).build();
-      var response =
-          on(
-              client,
-              () ->
-                  SimulatedHttpClient.newBuilder()
-                      .build()
-                      .send(request, HttpResponse.BodyHandlers.ofString()));
-      // This ends the connection, whose deadlines the server would go on checking.
-      client.kill();
-      client.boot();
-      return response;
+      // The connection stays open until the server closes it.
+      return on(
+          client,
+          () ->
+              SimulatedHttpClient.newBuilder()
+                  .build()
+                  .send(request, HttpResponse.BodyHandlers.ofString()));
     }
 
     void put(String path, String body) throws Exception {
@@ -311,10 +343,11 @@ final class IdleDay {
     }
 
     void beginCounting() throws Exception {
-      entriesBefore = entryCount();
+      entriesBefore += entryCount();
 
       noteWrites();
       writtenHours.clear();
+      probeCount = 0;
       host.process().onWakeUp(thread -> wakeUps.merge(thread, 1, Integer::sum));
     }
 
@@ -329,9 +362,11 @@ final class IdleDay {
           var time = Files.getLastModifiedTime(file);
           if (!time.equals(modified.put(file, time))) {
             names.add(file.getFileName().toString());
+            probeCount += file.endsWith("probe") ? 1 : 0;
           }
         }
       }
+
       names.forEach(name -> writtenHours.merge(name, 1, Integer::sum));
     }
 
@@ -348,12 +383,13 @@ final class IdleDay {
     }
 
     String summary() {
-      return "%s: %d wake-ups, most of them of %s; hours with writes: %s"
+      return "%s: %d wake-ups, most of them of %s; hours with writes: %s; %d probes"
           .formatted(
               host,
               wakeUps.values().stream().mapToInt(count -> count).sum(),
               polls(PLANTED),
-              writtenHours);
+              writtenHours,
+              probeCount);
     }
 
     void loseDisk() throws IOException {

@@ -7,7 +7,7 @@ enum PlantedFault {
   /** Shards that a lost handoff disk took stay missing. */
   LOST_HANDOFF(
       "scrubber/src/main/java/ninebark/scrubber/failover/DiskFailover.java",
-      ": HandoffDisks.release(current, lost);",
+      ": HandoffDisks.release(current, lostHandoffDisks(current, lost));",
       ": Optional.<ClusterMap>empty();"),
 
   /** Two threads disagree about the one that continues an upload. */

@@ -8,16 +8,7 @@ import ninebark.erasure.gf.Matrix;
  * {@link KernelSelection} when that is known.
  */
 public final class AdaptiveKernel implements Kernel {
-  private final KernelSelection selection;
-
-  /** Uses the selection shared by the whole JVM. */
-  public AdaptiveKernel() {
-    this(KernelSelection.ofThisJvm());
-  }
-
-  AdaptiveKernel(KernelSelection selection) {
-    this.selection = selection;
-  }
+  private final KernelSelection selection = KernelSelection.ofThisJvm();
 
   /** Returns the name of the kernel in use. */
   @Override

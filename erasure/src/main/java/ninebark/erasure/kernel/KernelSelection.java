@@ -7,13 +7,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import ninebark.erasure.gf.GaloisField;
 import ninebark.erasure.gf.GeneratorMatrix;
@@ -26,12 +26,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Selects the fastest kernel of this machine with a benchmark. The benchmark runs once per JVM on a
  * background thread, and also makes the JIT compiler compile the loops. Until it ends, the table
- * coder is used. It costs some seconds of CPU time, so it starts only after enough bytes were
+ * coder is used. It may cost some seconds of CPU time, so it starts only after enough bytes were
  * coded: many processes never code at all.
  *
  * <p>Each candidate codes with the matrices that a store needs most. Its output must equal that of
- * the table coder, and it must be faster with every matrix. The candidate with the highest total
- * speed wins.
+ * the table coder, and it must be faster with every matrix. ISA-L is tried first, because it is the
+ * fastest and needs no compiling. The Vector API is only loaded without it.
  */
 final class KernelSelection {
   private static final Logger LOG = LoggerFactory.getLogger(KernelSelection.class);
@@ -69,38 +69,38 @@ final class KernelSelection {
    */
   private static final List<Matrix> TRIALS = List.of(parity(6, 2), parity(10, 4), twoLost(6));
 
-  private final Supplier<List<Kernel>> candidates;
+  private static final KernelSelection OF_THIS_JVM = new KernelSelection();
+
   private final AtomicLong codedBytes = new AtomicLong();
   private final AtomicBoolean started = new AtomicBoolean();
   private final CountDownLatch finished = new CountDownLatch(1);
   private volatile Kernel winner = new TableKernel();
 
-  private static final class Jvm {
-    static final KernelSelection SELECTION = new KernelSelection(Jvm::candidates);
-
-    private static List<Kernel> candidates() {
-      var found = new ArrayList<Kernel>();
-      if (!C2Compiler.isAvailable()) {
-        LOG.info("JVM runs without its C2 compiler; using the table coder");
-      } else if (VectorApi.isAvailable()) {
-        found.add(new DoublingKernel());
-      } else {
-        LOG.warn("this JVM has no Vector API; using the slower table coder");
-      }
-      switch (NativeKernel.search()) {
-        case NativeKernel.Search.Found(var kernel) -> found.add(kernel);
-        case NativeKernel.Search.Refused(var reason) -> LOG.debug("no native coder: {}", reason);
-      }
-      return found;
-    }
-  }
-
-  KernelSelection(Supplier<List<Kernel>> candidates) {
-    this.candidates = candidates;
-  }
+  private KernelSelection() {}
 
   static KernelSelection ofThisJvm() {
-    return Jvm.SELECTION;
+    return OF_THIS_JVM;
+  }
+
+  private static Optional<Kernel> nativeKernel() {
+    return switch (NativeKernel.search()) {
+      case NativeKernel.Search.Found(var kernel) -> Optional.of(kernel);
+      case NativeKernel.Search.Refused(var reason) -> {
+        LOG.debug("no native coder: {}", reason);
+        yield Optional.empty();
+      }
+    };
+  }
+
+  private static Optional<Kernel> vectorKernel() {
+    if (!C2Compiler.isAvailable()) {
+      LOG.info("JVM runs without its C2 compiler; using the table coder");
+    } else if (VectorApi.isAvailable()) {
+      return Optional.of(new DoublingKernel());
+    } else {
+      LOG.warn("this JVM has no Vector API; using the slower table coder");
+    }
+    return Optional.empty();
   }
 
   /** Starts the selection, unless it was started before. */
@@ -137,17 +137,11 @@ final class KernelSelection {
 
   private void select() {
     try {
-      double best = 0;
-      Kernel fastest = winner;
-      var table = new TableKernel();
-      for (var candidate : candidates.get()) {
-        double score = score(candidate, table);
-        if (score > best) {
-          best = score;
-          fastest = candidate;
-        }
-      }
-      winner = fastest;
+      winner =
+          nativeKernel()
+              .filter(KernelSelection::passes)
+              .or(() -> vectorKernel().filter(KernelSelection::passes))
+              .orElse(winner);
     } catch (RuntimeException | LinkageError e) {
       LOG.warn("selection of the fastest coder failed, using the table coder", e);
     } finally {
@@ -167,11 +161,11 @@ final class KernelSelection {
   }
 
   /**
-   * Returns the candidate's speed relative to the table coder, summed over all trials, or 0 if the
-   * candidate is rejected. The trials alternate, so that the compiler has seen all branches of a
-   * loop before it compiles the loop.
+   * Returns true if the candidate is correct, and faster than the table coder. The trials
+   * alternate, so that the compiler has seen all branches of a loop before it compiles the loop.
    */
-  private static double score(Kernel candidate, Kernel table) {
+  private static boolean passes(Kernel candidate) {
+    var table = new TableKernel();
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     try (var arena = Arena.ofConfined()) {
       var trials = new ArrayList<Trial>();
@@ -183,27 +177,18 @@ final class KernelSelection {
         trial.candidate.run(SHARD_BYTES);
         if (!trial.candidate.hasSameOutput(trial.table)) {
           LOG.error("{} coder: wrong output on this machine; not used", candidate.name());
-          return 0;
+          return false;
         }
       }
-      double sum = 0;
       int fastRounds = 0;
       while (fastRounds < FAST_ROUNDS) {
         if (System.nanoTime() > deadline) {
           LOG.warn(
               "{} coder: not faster than the table coder on this machine; not used",
               candidate.name());
-          return 0;
+          return false;
         }
-        sum = 0;
-        List<Trial> slow = new ArrayList<>();
-        for (var trial : trials) {
-          double speed = trial.speed();
-          sum += speed;
-          if (speed < MIN_SPEEDUP) {
-            slow.add(trial);
-          }
-        }
+        var slow = trials.stream().filter(trial -> trial.speed() < MIN_SPEEDUP).toList();
         if (slow.isEmpty()) {
           fastRounds++;
         } else {
@@ -211,7 +196,7 @@ final class KernelSelection {
           warmUp(slow);
         }
       }
-      return sum;
+      return true;
     }
   }
 

@@ -1,7 +1,6 @@
 package ninebark.gateway.client;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +16,7 @@ import javax.net.ssl.TrustManager;
 import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.message.Headers;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trust.AuthorityTrust;
 import tools.jackson.core.JacksonException;
@@ -164,8 +164,7 @@ public final class KeyService {
     try {
       response = client.send(request, TIMEOUT, HttpResponse.BodyHandlers.ofString());
     } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for " + config.endpoint());
+      throw Interruptibly.failure("interrupted while waiting for " + config.endpoint());
     } catch (IOException offline) {
       throw new IOException(
           "key service "

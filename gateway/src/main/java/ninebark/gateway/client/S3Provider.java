@@ -26,7 +26,7 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlWriter;
-import ninebark.gateway.protocol.digest.Md5;
+import ninebark.gateway.protocol.digest.JdkDigests;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.provider.DamagedObjectException;
 import ninebark.storagenode.provider.Provider;
@@ -281,7 +281,7 @@ public final class S3Provider implements Provider {
   @Override
   public void create(String name, List<byte[]> content, Optional<Instant> lockedUntil)
       throws IOException {
-    var md5 = Md5.jdk();
+    var md5 = JdkDigests.md5();
     content.forEach(md5::update);
     long length = content.stream().mapToLong(piece -> piece.length).sum();
     var digest = md5.digest();
@@ -323,7 +323,7 @@ public final class S3Provider implements Provider {
   }
 
   private byte[] md5(String name, long length) throws IOException {
-    var md5 = Md5.jdk();
+    var md5 = JdkDigests.md5();
     for (long at = 0; at < length; at += MAX_READ_BYTES) {
       md5.update(read(name, at, MAX_READ_BYTES));
     }

@@ -109,7 +109,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private volatile Optional<Exchange> current = Optional.empty();
   private BodyFraming framing = BodyFraming.none();
   private boolean continuePending;
-  private boolean inputClosed;
+  private volatile boolean inputClosed;
   private boolean isAboveLimit;
   private long discardedBytes;
   private OutputProgress lastProgress = new OutputProgress(0, 0);
@@ -613,20 +613,24 @@ final class Connection extends ChannelInboundHandlerAdapter {
     lastProgress = new OutputProgress(outbound.unsentBytes(), now);
     deadlineNanos = now + nanos;
     armed = true;
+    server.scheduleCheck();
   }
 
   private void disarm() {
     armed = false;
+    server.scheduleCheck();
   }
 
   /**
-   * Closes the connection if its deadline has passed. The server's clock calls this every 250 ms.
+   * Closes the connection if its deadline has passed. Returns the nanoseconds for which it needs no
+   * further check, which are none during a request.
    */
-  void check(long nowNanos) {
+  long check(long nowNanos) {
     current.ifPresent(exchange -> exchange.incoming().check(nowNanos));
     if (armed && nowNanos - deadlineNanos > 0) {
       execute(this::expire);
     }
+    return armed && current.isEmpty() ? deadlineNanos - nowNanos : 0;
   }
 
   private void expire() {
@@ -657,6 +661,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
    */
   OptionalLong idleSinceNanos() {
     return idle ? OptionalLong.of(idleSinceNanos) : OptionalLong.empty();
+  }
+
+  /** Returns false once the client has closed its side, which only a write would otherwise show. */
+  boolean isOpen() {
+    return channel.isActive() && !inputClosed;
   }
 
   boolean wasServed() {

@@ -1,5 +1,6 @@
 package ninebark.gateway.http;
 
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
@@ -47,6 +48,9 @@ public final class Exchange {
   private long reservedBytes;
   private long bytesOut;
 
+  /** Present in a {@linkplain #subrequest subrequest}, whose response stays in memory. */
+  private Optional<Recording> recording = Optional.empty();
+
   Exchange(
       Connection connection,
       RequestHead head,
@@ -82,6 +86,51 @@ public final class Exchange {
     source = newBody;
     responseHeaders = newResponseHeaders;
     isReplaced = true;
+  }
+
+  /**
+   * Lets a service serve a further request of this client, and keeps the response instead of
+   * sending it. The request has the method and the network origin of this one, and no body.
+   *
+   * @param responseBody gets the body, and is then ready for reading
+   * @throws IOException if the client has gone, or if the response breaks off or does not fit
+   */
+  public ResponseHead subrequest(
+      HttpService service, Target newTarget, Headers newHeaders, ByteBuffer responseBody)
+      throws IOException {
+    if (!connection.isOpen()) {
+      throw new IOException("the client closed the connection");
+    }
+    var response = new Recording(responseBody.clear());
+    var inner = new Exchange(connection, head, origin, headBytes, body);
+    inner.replace(newTarget, newHeaders, ByteSource.of(new byte[0]), UnaryOperator.identity());
+    inner.recording = Optional.of(response);
+    try {
+      service.serve(inner);
+    } finally {
+      connection.memory().release(inner.reservedBytes);
+    }
+    responseBody.flip();
+    return response.head.orElseThrow(() -> new IOException("a response is incomplete"));
+  }
+
+  private static final class Recording {
+    private final ByteBuffer body;
+
+    /** Empty before the response, and after it was aborted. */
+    private Optional<ResponseHead> head = Optional.empty();
+
+    Recording(ByteBuffer body) {
+      this.body = body;
+    }
+
+    void add(ByteBuffer bytes) throws ClientConnectionException {
+      if (bytes.remaining() > body.remaining()) {
+        throw new ClientConnectionException(
+            ClientConnectionException.Kind.DISCONNECTED, "the response is longer than expected");
+      }
+      body.put(bytes);
+    }
   }
 
   /** Returns true if the console has {@linkplain #replace replaced} the request of a browser. */
@@ -233,7 +282,7 @@ public final class Exchange {
    */
   public void respond(ResponseHead response, byte[] bytes) {
     boolean withoutBody = isHead() || response.status() == 204 || response.status() == 304;
-    if (!withoutBody && bytes.length > SLICE_BYTES) {
+    if (recording.isPresent() || (!withoutBody && bytes.length > SLICE_BYTES)) {
       respondInSlices(response, bytes);
       return;
     }
@@ -272,7 +321,11 @@ public final class Exchange {
   public ResponseWriter stream(ResponseHead response, OptionalLong length) {
     begin();
     boolean chunked = length.isEmpty();
-    connection.begin(this, converted(response), length, chunked);
+    if (recording.isPresent()) {
+      recording.get().head = Optional.of(response);
+    } else {
+      connection.begin(this, converted(response), length, chunked);
+    }
     return new ResponseWriter(chunked);
   }
 
@@ -281,7 +334,7 @@ public final class Exchange {
     if (!responded) {
       noteResponse();
     }
-    connection.abort();
+    recording.ifPresentOrElse(kept -> kept.head = Optional.empty(), connection::abort);
   }
 
   private ResponseHead converted(ResponseHead response) {
@@ -320,7 +373,11 @@ public final class Exchange {
     /** Sends a copy of these bytes, and waits while too many bytes are not yet sent. */
     public void write(ByteBuffer bytes) throws ClientConnectionException {
       bytesOut += bytes.remaining();
-      connection.outbound().write(bytes, chunked);
+      if (recording.isPresent()) {
+        recording.get().add(bytes);
+      } else {
+        connection.outbound().write(bytes, chunked);
+      }
     }
 
     /**
@@ -337,6 +394,14 @@ public final class Exchange {
     public int writeZeroCopy(
         ByteBuffer bytes, BooleanSupplier hasWaiters, Runnable release, Runnable meanwhile)
         throws ClientConnectionException {
+      if (recording.isPresent()) {
+        try {
+          write(bytes);
+          return 0;
+        } finally {
+          release.run();
+        }
+      }
       int length = bytes.remaining();
       int withdrawnBytes =
           connection.outbound().writeZeroCopy(bytes, hasWaiters, release, meanwhile);
@@ -351,7 +416,9 @@ public final class Exchange {
 
     /** Ends the response after its last byte was written. */
     public void finish() {
-      connection.finish(Exchange.this, chunked);
+      if (recording.isEmpty()) {
+        connection.finish(Exchange.this, chunked);
+      }
     }
   }
 

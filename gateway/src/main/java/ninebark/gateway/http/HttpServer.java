@@ -24,14 +24,15 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 
@@ -63,7 +64,7 @@ public final class HttpServer {
 
   private static final long CHECK_MILLIS = 250;
 
-  /** The time after which a renewed certificate is noticed while there are connections. */
+  /** The time after which a renewed certificate is noticed while there are requests. */
   private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(5);
 
   /** Decision about a new connection. */
@@ -81,7 +82,7 @@ public final class HttpServer {
   private final Optional<ServerCertificates> certificates;
   private final EventLoopGroup acceptor;
   private final EventLoopGroup loops;
-  private final ScheduledExecutorService clock;
+  private final ScheduledThreadPoolExecutor clock;
   private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
   private final Set<Connection> rejected = ConcurrentHashMap.newKeySet();
   private final Set<EventLoop> startedLoops = ConcurrentHashMap.newKeySet();
@@ -90,6 +91,10 @@ public final class HttpServer {
   private final Condition idle = lock.newCondition();
   private final Channel listener;
   private final AtomicBoolean isCheckScheduled = new AtomicBoolean();
+
+  /** The check at the first deadline, while no request is served. Used by the clock. */
+  private Optional<Future<?>> lateCheck = Optional.empty();
+
   private long reloadedNanos = System.nanoTime();
   private volatile boolean draining;
   private volatile boolean keepsConnections = true;
@@ -119,7 +124,8 @@ public final class HttpServer {
         new MultiThreadIoEventLoopGroup(
             threads, new DefaultThreadFactory(name + "-loop", true), factory);
     this.clock =
-        Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory(name + "-clock", true));
+        new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory(name + "-clock", true));
+    clock.setRemoveOnCancelPolicy(true);
     var bootstrap =
         new ServerBootstrap()
             .group(acceptor, loops)
@@ -241,9 +247,9 @@ public final class HttpServer {
     }
   }
 
-  /** Schedules the next check. The checks end when the last connection has gone. */
-  private void scheduleCheck() {
-    if (!isCheckScheduled.getAndSet(true)) {
+  /** Has the deadlines checked soon, as a connection must ask whenever it changes its own. */
+  void scheduleCheck() {
+    if (!isCheckScheduled.get() && !isCheckScheduled.getAndSet(true)) {
       try {
         var _ = clock.schedule(this::check, CHECK_MILLIS, TimeUnit.MILLISECONDS);
       } catch (RejectedExecutionException _) {
@@ -254,19 +260,18 @@ public final class HttpServer {
 
   private void check() {
     isCheckScheduled.set(false);
-    if (!connections.isEmpty() || !rejected.isEmpty()) {
-      scheduleCheck();
-    }
+    lateCheck.ifPresent(planned -> planned.cancel(false));
+    long now = System.nanoTime();
+    Stream.concat(connections.stream(), rejected.stream())
+        .mapToLong(connection -> connection.check(now))
+        .min()
+        .ifPresent(
+            nanos ->
+                lateCheck =
+                    Optional.of(clock.schedule(this::scheduleCheck, nanos, TimeUnit.NANOSECONDS)));
     if (System.nanoTime() - reloadedNanos >= RELOAD_INTERVAL.toNanos()) {
       reloadedNanos = System.nanoTime();
       certificates.ifPresent(ServerCertificates::reload);
-    }
-    long now = System.nanoTime();
-    for (var connection : connections) {
-      connection.check(now);
-    }
-    for (var connection : rejected) {
-      connection.check(now);
     }
   }
 
@@ -311,12 +316,10 @@ public final class HttpServer {
     }
     if (connections.size() < maxConnections) {
       connections.add(connection);
-      scheduleCheck();
       return Admission.ADMITTED;
     }
     if (rejected.size() < MAX_REJECTED) {
       rejected.add(connection);
-      scheduleCheck();
       return Admission.REJECTED;
     }
     return Admission.CLOSED;

@@ -24,7 +24,7 @@ import java.util.function.ToDoubleFunction;
  *
  * <p>Threads: safe.
  */
-final class BucketMeters {
+public final class BucketMeters {
   static final int MAX_BUCKETS = 100;
 
   /** Label of all other buckets together; no bucket can have this name. */
@@ -94,6 +94,18 @@ final class BucketMeters {
     (traffic == null ? find(bucket) : traffic).add(request);
   }
 
+  /** Returns the buckets that have metrics of their own. */
+  List<String> names() {
+    return List.copyOf(buckets.keySet());
+  }
+
+  synchronized void forget(String bucket) {
+    var traffic = buckets.remove(bucket);
+    if (traffic != null) {
+      traffic.meters.forEach(registry::remove);
+    }
+  }
+
   /** Returns where to count a request of a bucket that had no metrics a moment ago. */
   private Traffic find(String bucket) {
     if (buckets.size() < MAX_BUCKETS) {
@@ -136,15 +148,15 @@ final class BucketMeters {
     var busiest =
         candidates.entrySet().stream()
             .sorted(Comparator.comparingLong(entry -> -entry.getValue().sum()))
-            .limit(MAX_BUCKETS)
+            .filter(entry -> !buckets.containsKey(entry.getKey()))
+            .limit(buckets.size())
             .toList();
     for (var candidate : busiest) {
       var place = quietest.next();
       if (candidate.getValue().sum() <= FACTOR * place.getValue().requestsInPeriod()) {
         break;
       }
-      buckets.remove(place.getKey());
-      place.getValue().meters.forEach(registry::remove);
+      forget(place.getKey());
       buckets.put(candidate.getKey(), register(candidate.getKey()));
     }
     candidates.clear();

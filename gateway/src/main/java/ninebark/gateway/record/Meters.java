@@ -28,7 +28,7 @@ public final class Meters {
       new AtomicReferenceArray<>((UNROUTED + 1) * CLASSES);
   private final Counter received;
   private final Counter sent;
-  private final BucketMeters buckets;
+  final BucketMeters buckets;
 
   public Meters(MeterRegistry registry, IntSupplier active) {
     this.registry = registry;
@@ -69,7 +69,7 @@ public final class Meters {
     sent.increment((double) exchange.bytesOut());
     if (accessRecord.existingBucket.isPresent()) {
       buckets.served(
-          accessRecord.bucket,
+          accessRecord.existingBucket.get().name().value(),
           new BucketMeters.Request(
               accessRecord.status,
               exchange.bytesIn(),

@@ -17,8 +17,10 @@ public final class RequestFailures {
    * Recent failures.
    *
    * @param cause message of the latest failure
+   * @param isLasting true if requests have failed for a whole period, and not only in one event
+   *     such as an election
    */
-  public record Recent(long count, String cause) {}
+  public record Recent(long count, String cause, boolean isLasting) {}
 
   private final LongSupplier nanoClock;
   private long periodStartNanos;
@@ -26,9 +28,16 @@ public final class RequestFailures {
   private long previous;
   private String cause = "";
 
+  /** The first and the last failure of the newest series, which a period without failures ends. */
+  private long firstNanos;
+
+  private long lastNanos;
+
   public RequestFailures(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     periodStartNanos = nanoClock.getAsLong();
+    lastNanos = periodStartNanos - PERIOD.toNanos();
+    firstNanos = lastNanos;
   }
 
   /**
@@ -41,6 +50,9 @@ public final class RequestFailures {
     if (failure.isPresent() || (status >= 500 && status != NOT_IMPLEMENTED)) {
       advance();
       current++;
+      long now = nanoClock.getAsLong();
+      firstNanos = now - lastNanos < PERIOD.toNanos() ? firstNanos : now;
+      lastNanos = now;
       var text = failure.map(Failures::describe).orElse("responded with status " + status);
       cause = text.substring(0, Math.min(text.length(), MAX_CAUSE_LENGTH));
     }
@@ -50,7 +62,9 @@ public final class RequestFailures {
   public synchronized Optional<Recent> recent() {
     advance();
     long count = current + previous;
-    return count == 0 ? Optional.empty() : Optional.of(new Recent(count, cause));
+    return count == 0
+        ? Optional.empty()
+        : Optional.of(new Recent(count, cause, lastNanos - firstNanos >= PERIOD.toNanos()));
   }
 
   private void advance() {

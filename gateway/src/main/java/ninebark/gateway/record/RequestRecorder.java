@@ -62,6 +62,10 @@ public final class RequestRecorder {
     return failures;
   }
 
+  public BucketMeters bucketMeters() {
+    return meters.buckets;
+  }
+
   public RecentRequests recentRequests() {
     return recentRequests;
   }

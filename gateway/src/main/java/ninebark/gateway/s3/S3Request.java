@@ -240,10 +240,4 @@ public record S3Request(
   public S3Exception noSuchKey() {
     return S3Error.NO_SUCH_KEY.with("Key", key().value());
   }
-
-  /** Returns {@code /bucket/key} for errors. */
-  public String resource() {
-    return bucketName.map(name -> "/" + name).orElse("/")
-        + objectKey.map(key -> "/" + key.value()).orElse("");
-  }
 }

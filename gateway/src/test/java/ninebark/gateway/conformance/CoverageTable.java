@@ -23,7 +23,6 @@ import ninebark.gateway.access.PrincipalNames;
 import ninebark.gateway.access.StoredDestinations;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.events.destination.Destinations;
-import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.protocol.document.BucketDocuments;
 import ninebark.gateway.protocol.document.PublicAccessBlock;
 import ninebark.gateway.protocol.request.S3Operation;
@@ -72,7 +71,6 @@ final class CoverageTable {
             unused(PrincipalNames.class),
             unused(AccountSettings.class),
             unused(ResourceAuthorizer.class),
-            Md5.JDK,
             () -> 1,
             () -> new UploadId("0".repeat(32)),
             DayLength.ONE_DAY,

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import ninebark.gateway.TestStore;
-import ninebark.gateway.protocol.digest.Md5;
+import ninebark.gateway.protocol.digest.JdkDigests;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.storagenode.fixture.Changed;
 import org.junit.jupiter.api.AfterAll;
@@ -70,7 +70,7 @@ class EncryptionTest {
     headers[more.length + 1] = prefix + "algorithm: AES256";
     headers[more.length + 2] = prefix + "key: " + Base64.getEncoder().encodeToString(bytes);
     headers[more.length + 3] =
-        prefix + "key-md5: " + Base64.getEncoder().encodeToString(Md5.jdk().digest(bytes));
+        prefix + "key-md5: " + Base64.getEncoder().encodeToString(JdkDigests.md5().digest(bytes));
     return headers;
   }
 

@@ -22,7 +22,7 @@ import ninebark.gateway.TestStore;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
-import ninebark.gateway.protocol.digest.Md5;
+import ninebark.gateway.protocol.digest.JdkDigests;
 import ninebark.gateway.protocol.document.MfaDelete;
 import ninebark.gateway.s3.targets.ComparisonFormat;
 import ninebark.gateway.services.admin.AdminAction;
@@ -238,7 +238,7 @@ class EndedRightsTest {
   void a_deletion_that_is_held_open_has_no_effect_after_its_right_has_ended(End end)
       throws IOException {
     var body = "<Delete><Object><Key>plan</Key></Object></Delete>";
-    var md5 = Base64.getEncoder().encodeToString(Md5.jdk().digest(body.getBytes(UTF_8)));
+    var md5 = Base64.getEncoder().encodeToString(JdkDigests.md5().digest(body.getBytes(UTF_8)));
     var response =
         slowly(
             "POST",

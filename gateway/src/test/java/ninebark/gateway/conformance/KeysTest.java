@@ -175,7 +175,7 @@ class KeysTest {
   }
 
   private static String md5(String document) {
-    var digest = ninebark.gateway.protocol.digest.Md5.jdk();
+    var digest = ninebark.gateway.protocol.digest.JdkDigests.md5();
     return java.util.Base64.getEncoder()
         .encodeToString(digest.digest(document.getBytes(StandardCharsets.UTF_8)));
   }

@@ -20,10 +20,22 @@ class RequestFailuresTest {
     failures.record(503, Optional.empty());
     now += RequestFailures.PERIOD.toNanos();
     failures.record(503, Optional.of(new IOException("a disk is away")));
-    assertThat(failures.recent()).contains(new RequestFailures.Recent(3, "a disk is away"));
+    assertThat(failures.recent()).contains(new RequestFailures.Recent(3, "a disk is away", false));
     now += RequestFailures.PERIOD.toNanos();
     assertThat(failures.recent().orElseThrow().count()).isEqualTo(1);
     now += RequestFailures.PERIOD.toNanos();
     assertThat(failures.recent()).isEmpty();
+  }
+
+  @Test
+  void failures_are_lasting_if_they_go_on_for_a_minute() {
+    for (int quarter = 0; quarter < 6; quarter++) {
+      failures.record(500, Optional.empty());
+      assertThat(failures.recent().orElseThrow().isLasting()).isEqualTo(quarter >= 4);
+      now += RequestFailures.PERIOD.toNanos() / 4;
+    }
+    now += RequestFailures.PERIOD.toNanos();
+    failures.record(500, Optional.empty());
+    assertThat(failures.recent().orElseThrow().isLasting()).isFalse();
   }
 }

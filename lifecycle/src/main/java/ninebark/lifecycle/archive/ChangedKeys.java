@@ -53,6 +53,7 @@ final class ChangedKeys {
   private final Catalog archived;
   private final Set<StripeId> retired;
   private final Instant now;
+  private final Instant scheduled;
   private final WriterLimits limits;
   private final boolean isQueueFull;
 
@@ -79,6 +80,7 @@ final class ChangedKeys {
     this.archived = archived;
     this.retired = retired;
     this.now = now;
+    scheduled = source.index().activity().forSchedule(now);
   }
 
   /** Watches the buckets, and notes their feeds, so that an unchanged bucket needs no query. */
@@ -100,7 +102,8 @@ final class ChangedKeys {
     return !feeds.isEmpty()
         && feeds.stream()
             .allMatch(
-                feed -> feed.watched().filter(now.minus(WATCH_INTERVAL)::isBefore).isPresent());
+                feed ->
+                    feed.watched().filter(scheduled.minus(WATCH_INTERVAL)::isBefore).isPresent());
   }
 
   private boolean isUnchanged(BucketId bucket, BucketProgress before) {
@@ -123,7 +126,7 @@ final class ChangedKeys {
       throws IOException {
     var progress = isUnchanged(bucket, before) ? before : readFeeds(bucket, before, keys);
     before.retried().forEach(key -> keys.add(new CatalogKey(bucket.value(), key)));
-    if (progress.scanned().plus(SCAN_INTERVAL).isBefore(now)) {
+    if (progress.scanned().plus(SCAN_INTERVAL).isBefore(scheduled)) {
       progress = progress.scanning();
     }
     return progress.scanAfter().isEmpty() || isQueueFull

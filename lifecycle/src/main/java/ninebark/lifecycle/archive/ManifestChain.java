@@ -20,7 +20,10 @@ import ninebark.storagenode.provider.Provider;
  * <p>Threads: one. Invariant: each name is later than all names that were sent before.
  */
 public final class ManifestChain {
-  /** An idle store writes manifests too, so that a restore shows how recent the archive is. */
+  /**
+   * An idle store writes manifests too, so that a restore shows how recent the archive is. While
+   * its drives sleep, it writes only one a day, because the index must record each.
+   */
   public static final Duration IDLE_INTERVAL = Duration.ofHours(1);
 
   /** Leaves two centuries until the first name of a pack that a listing would miss. */

@@ -109,6 +109,10 @@ public final class ManifestWriter {
     private final Map<Long, BucketProgress> progress = new HashMap<>();
     private final long beganNanos = System.nanoTime();
     private final Instant time;
+
+    /** Decides what is due although nothing has changed. */
+    private final Instant scheduled;
+
     private final Instant now;
     private final Optional<Instant> lockedUntil;
     private final PackWriter data;
@@ -122,6 +126,7 @@ public final class ManifestWriter {
       this.now = now;
       this.lockedUntil = lockedUntil;
       time = chain.nextTime(now);
+      scheduled = source.index().activity().forSchedule(time);
       var archive = chain.openArchive();
       data = new PackWriter(archive, time, lockedUntil, 1);
       records = new PackWriter(archive, time, lockedUntil, 2);
@@ -132,7 +137,7 @@ public final class ManifestWriter {
       long lastBucket = source.index().query(new Query.ReadLastBucket());
       var buckets = includedBuckets();
       boolean beginsFullRun =
-          runs.compact(buckets, time.minus(keep.dividedBy(FULL_RUNS_PER_RETENTION)));
+          runs.compact(buckets, scheduled.minus(keep.dividedBy(FULL_RUNS_PER_RETENTION)));
       var known = settings.filter(_ -> !beginsFullRun && !requested.needsRepair());
       boolean isBehind = addChanges(buckets);
       // After the objects, so that their KMS keys are included.
@@ -253,7 +258,7 @@ public final class ManifestWriter {
                           && last.rewrite().equals(next.rewrite())
                           && last.runs().equals(next.runs())
                           && last.isComplete() == next.isComplete()
-                          && last.time().plus(ManifestChain.IDLE_INTERVAL).isAfter(time))
+                          && last.time().plus(ManifestChain.IDLE_INTERVAL).isAfter(scheduled))
               .isEmpty();
     }
 

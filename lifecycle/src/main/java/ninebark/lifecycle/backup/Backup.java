@@ -376,10 +376,9 @@ public final class Backup implements Worker.Owner, AutoCloseable {
       state
           .written(plan.get())
           .head()
-          .ifPresent(
-              head ->
-                  writing.dueIn(
-                      Duration.between(clock.instant(), head.plus(ManifestChain.IDLE_INTERVAL))));
+          .map(head -> Duration.between(clock.instant(), head.plus(ManifestChain.IDLE_INTERVAL)))
+          .filter(_ -> !source.index().activity().isAsleep())
+          .ifPresent(writing::dueIn);
     } catch (SupersededException _) {
       // The next poll finds out whether this gateway still leads, and which folder is in use.
     }

@@ -15,6 +15,7 @@ import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.Chains;
 import ninebark.lifecycle.archive.Manifest;
+import ninebark.lifecycle.archive.ManifestChain;
 import ninebark.lifecycle.archive.ManifestListing;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.lifecycle.archive.StoredManifest;
@@ -183,18 +184,25 @@ final class BackupCheck {
         .isPresent()) {
       return true;
     }
-    var interval = isAdopting || state.damage(plan).isPresent() ? INTERVAL_AFTER_DAMAGE : INTERVAL;
+    boolean isUrgent = isAdopting || state.damage(plan).isPresent();
+    var activity = state.index().activity();
     return state
         .checked(plan)
         .map(
             last ->
-                Duration.between(last.time(), now).abs().compareTo(interval) >= 0
-                    || (last.problemCount() == 0 && interval.equals(INTERVAL_AFTER_DAMAGE))
+                areApart(activity.forSchedule(last.time()), now, INTERVAL)
+                    || (isUrgent
+                        && (last.problemCount() == 0
+                            || areApart(last.time(), now, INTERVAL_AFTER_DAMAGE)))
                     || (plan.hasObjectLock()
                         && last.time().isBefore(plan.requested())
                         && plan.requested().isBefore(now)
                         && !last.locks().keep().equals(plan.keep())))
         .orElse(true);
+  }
+
+  private static boolean areApart(Instant one, Instant other, Duration least) {
+    return Duration.between(one, other).abs().compareTo(least) >= 0;
   }
 
   void run(boolean isAllRequested) throws IOException {
@@ -230,7 +238,9 @@ final class BackupCheck {
       return;
     }
     var head = listing.head.get();
-    var kept = new KeptManifests(archive, head, content::needsDigests, transcript);
+    var idleInterval =
+        state.index().activity().letsDrivesSleep() ? INTERVAL : ManifestChain.IDLE_INTERVAL;
+    var kept = new KeptManifests(archive, head, idleInterval, content::needsDigests, transcript);
     tables.add(kept.packs());
     var chains = new Chains(archive, listing.manifests, (_, damage) -> transcript.problem(damage));
     var locks = readManifestsAndLock(listing, chains, kept, content);

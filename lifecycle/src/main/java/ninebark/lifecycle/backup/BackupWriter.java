@@ -73,11 +73,12 @@ final class BackupWriter {
     } catch (IOException | RuntimeException failure) {
       if (!Thread.currentThread().isInterrupted() && !(failure instanceof SupersededException)) {
         var reason = Failures.describe(failure).replaceAll("\\p{Cc}", "?");
+        var failed = before.withFailure(Optional.of(reason));
         sharedState.update(
             current -> {
               // If the record has changed, another gateway has newer knowledge of the backup.
-              if (current.written(plan).equals(before)) {
-                current.save(before.withFailure(Optional.of(reason)));
+              if (current.written(plan).equals(before) && !failed.equals(before)) {
+                current.save(failed);
               }
             });
       }

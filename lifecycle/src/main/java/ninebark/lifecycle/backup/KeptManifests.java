@@ -18,7 +18,6 @@ import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.Chains;
 import ninebark.lifecycle.archive.DigestCheck;
 import ninebark.lifecycle.archive.Manifest;
-import ninebark.lifecycle.archive.ManifestChain;
 import ninebark.lifecycle.archive.ManifestListing;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.storagenode.StripeId;
@@ -35,7 +34,7 @@ final class KeptManifests {
   /**
    * A longer time between two manifests counts only this much, so that downtime deletes no history.
    */
-  private static final Duration MAX_STEP = ManifestChain.IDLE_INTERVAL.multipliedBy(2);
+  private final Duration maxStep;
 
   private final Archive archive;
   private final Transcript transcript;
@@ -52,10 +51,16 @@ final class KeptManifests {
   private boolean isRead;
 
   /**
+   * @param idleInterval the usual time between two manifests of an idle store
    * @param needsDigests chooses the packs that {@link #checkDigests} reads
    */
   KeptManifests(
-      Archive archive, Manifest head, Predicate<StripeId> needsDigests, Transcript transcript) {
+      Archive archive,
+      Manifest head,
+      Duration idleInterval,
+      Predicate<StripeId> needsDigests,
+      Transcript transcript) {
+    maxStep = idleInterval.multipliedBy(2);
     this.needsDigests = needsDigests;
     this.archive = archive;
     this.head = head;
@@ -114,7 +119,7 @@ final class KeptManifests {
         if (!oldest.previous().equals(Optional.of(time))) {
           addInherited();
         }
-        var skipped = Duration.between(time, oldest.time()).minus(MAX_STEP);
+        var skipped = Duration.between(time, oldest.time()).minus(maxStep);
         byChain = skipped.isPositive() ? byChain.minus(skipped) : byChain;
         start = byChain.isBefore(byStoreTime) ? byChain : byStoreTime;
         oldest = manifest;

@@ -1,7 +1,7 @@
 package ninebark.lifecycle.backup;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.background.ParallelKeys;
 
 /** Sends a limited number of requests to a provider at the same time. Threads: one. */
@@ -19,12 +19,7 @@ final class ParallelRequests implements AutoCloseable {
 
   /** Starts a request, after waiting until that is allowed. Fails if an earlier request has. */
   void start(ParallelKeys.Work request) throws IOException {
-    try {
-      threads.start(request);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for the provider");
-    }
+    Interruptibly.await(() -> threads.start(request), "interrupted while waiting for the provider");
   }
 
   /** Waits for all requests so far. Further requests may follow. */

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.TreeSet;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException;
 import ninebark.lifecycle.archive.StoreSettings;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Bucket;
-import ninebark.metadata.BucketId;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.snapshot.SnapshotNames;
@@ -33,7 +33,6 @@ import ninebark.storagenode.units.Amounts;
  */
 public record Rehearsals(RestoreTarget live, Provider.Connector providers, Places places, Job job)
     implements AutoCloseable {
-  private static final int BUCKETS_PAGE = 1_000;
 
   /** The space that a version takes in the temporary store besides its shards. */
   private static final long ROW_BYTES = 4 << 10;
@@ -137,17 +136,7 @@ public record Rehearsals(RestoreTarget live, Provider.Connector providers, Place
   }
 
   private List<Bucket> buckets() throws IOException {
-    var all = new ArrayList<Bucket>();
-    for (boolean hasMore = true; hasMore; ) {
-      var page =
-          live.index()
-              .query(
-                  new Query.ListAllBuckets(
-                      new BucketId(all.isEmpty() ? 0 : all.getLast().id().value() + 1),
-                      BUCKETS_PAGE));
-      all.addAll(page);
-      hasMore = page.size() == BUCKETS_PAGE;
-    }
+    var all = new ArrayList<>(AllBuckets.byId(live.index()::query));
     all.removeIf(bucket -> bucket.name().equals(SnapshotNames.BUCKET));
     return all;
   }

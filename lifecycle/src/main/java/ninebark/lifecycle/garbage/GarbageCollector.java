@@ -69,7 +69,10 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
 
   private static final int COMPLETED_BATCH = 1_000;
 
-  /** The most commands in one pass that count the leftovers of an upgraded index. */
+  /**
+   * The most commands in one pass that count the leftovers of an upgraded index. They read no
+   * current object, and take in a million noncurrent versions in two passes, which are a minute.
+   */
   private static final int COUNT_STEPS = 100;
 
   /** Time after which a rename between partitions has certainly lost its gateway. */

@@ -475,11 +475,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
     var bytes = new HashMap<DiskId, Long>();
     for (var total : totals) {
       for (var group : current.group(total.group()).stream().toList()) {
-        for (int shard = 0; shard < group.scheme().n(); shard++) {
-          if (shard < total.dataShardCount() || shard >= group.scheme().k()) {
-            bytes.merge(group.disks().get(shard), total.shardBytes(), Long::sum);
-          }
-        }
+        total.disksIn(group).forEach(disk -> bytes.merge(disk, total.shardBytes(), Long::sum));
       }
     }
     return bytes;

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
@@ -157,9 +158,7 @@ final class ReencodingQueue {
     var id = due.getFirst().entry().bucket();
     // A recovery without the index finds snapshots by the owner in their shards.
     var bucket =
-        index.query(new Query.ListAllBuckets(id, 1)).stream()
-            .filter(found -> found.id().equals(id) && !found.name().equals(SnapshotNames.BUCKET))
-            .findFirst();
+        AllBuckets.find(index, id).filter(found -> !found.name().equals(SnapshotNames.BUCKET));
     var done = new ArrayList<>(due.stream().map(Ledger.DueVersion::entry).toList());
     var counts = Counts.ZERO;
     if (bucket.isPresent()) {

@@ -361,7 +361,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
   }
 
   private Reencoding finished(Reencoding run) {
-    if (!run.storageClass().equals(Reencoding.QUEUED) || !run.counts().equals(Counts.ZERO)) {
+    if (!run.counts().equals(Counts.ZERO)) {
       LOG.info(
           "re-encoding: {} versions of {} examined, {} re-encoded, {} failed",
           run.counts().examined(),

@@ -57,6 +57,7 @@ import ninebark.metadata.pack.VersionExtents;
 import ninebark.metadata.rows.RecoveryRecordFormat;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.RecoveryRecord;
@@ -247,8 +248,7 @@ public final class TransitionWorker {
     } catch (ExecutionException unexpected) {
       throw new IllegalStateException("transition: internal error", unexpected.getCause());
     } catch (InterruptedException interruption) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted during transitions");
+      throw Interruptibly.failure("interrupted during transitions");
     }
   }
 
@@ -315,8 +315,7 @@ public final class TransitionWorker {
     try {
       ownCopies.acquire();
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted during a transition");
+      throw Interruptibly.failure("interrupted during a transition");
     }
   }
 

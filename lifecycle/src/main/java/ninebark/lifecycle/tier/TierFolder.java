@@ -159,7 +159,7 @@ final class TierFolder implements AutoCloseable {
   /**
    * Leaves a notice for a copy of the server while this store writes nothing, because it is on hold
    * or the tier is paused. The index may then be behind the folder, so only a manifest that arrives
-   * during the watch shows a copy. Each store that may delete writes one at least hourly.
+   * during the watch shows a copy. Each store that may delete writes one at least daily.
    */
   void watchForCopy(boolean isHeld) throws IOException {
     if (hasLeftNotice || (!isHeld && backup.isExcluded())) {

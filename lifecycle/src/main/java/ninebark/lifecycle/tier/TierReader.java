@@ -1,7 +1,6 @@
 package ninebark.lifecycle.tier;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
@@ -13,6 +12,7 @@ import ninebark.lifecycle.archive.PackRange;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.UnreadableException;
 import ninebark.storagenode.failure.Failures;
@@ -94,8 +94,7 @@ final class TierReader implements AutoCloseable {
         throw new UnreadableException("tier " + name + ": too many reads wait for its provider");
       }
     } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting to read from tier " + name);
+      throw Interruptibly.failure("interrupted while waiting to read from tier " + name);
     }
     try {
       return Arrays.copyOfRange(attempt(extent, whole), from, from + length);

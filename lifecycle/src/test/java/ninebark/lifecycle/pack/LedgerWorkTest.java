@@ -298,7 +298,7 @@ class LedgerWorkTest {
     store.later(Duration.ofDays(23));
     assertThat(store.reencodings.backlog().isLate()).isTrue();
     assertThat(store.reencodings.timeInUploadCode()).isEqualTo(Duration.ofDays(24));
-    assertThat(Reencoding.automatic(store.reencodings.status()).orElseThrow().counts().failed())
+    assertThat(Reencoding.current(store.reencodings.status()).orElseThrow().counts().failed())
         .isOne();
 
     store.stripes.degrades = false;

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.zip.CRC32C;
 import ninebark.metadata.DamagedIndexException;
+import ninebark.storagenode.BlockChecksums;
 import ninebark.storagenode.file.Folders;
 
 /**
@@ -30,7 +30,7 @@ public final class ChecksummedText {
   /** Replaces the file atomically and durably. */
   public static void write(Path file, String lines) throws IOException {
     var temporary = file.resolveSibling(file.getFileName() + ".new");
-    Files.writeString(temporary, lines + "crc32c " + checksum(lines) + "\n");
+    Files.writeString(temporary, lines + "crc32c " + BlockChecksums.hexCrc(lines) + "\n");
     Folders.sync(temporary);
     Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     Folders.sync(file.toAbsolutePath().getParent());
@@ -56,7 +56,7 @@ public final class ChecksummedText {
               + ": it was written by a newer Ninebark");
     }
     var end = END.matcher(text);
-    if (end.matches() && checksum(end.group(1)).equals(end.group(2))) {
+    if (end.matches() && BlockChecksums.hexCrc(end.group(1)).equals(end.group(2))) {
       var lines = format.matcher(end.group(1));
       if (lines.matches()) {
         return lines;
@@ -64,11 +64,5 @@ public final class ChecksummedText {
     }
     throw new DamagedIndexException(
         file + ": the checksum or format is wrong, the file is damaged");
-  }
-
-  private static String checksum(String text) {
-    var crc = new CRC32C();
-    crc.update(text.getBytes(StandardCharsets.UTF_8));
-    return String.format("%08x", crc.getValue());
   }
 }

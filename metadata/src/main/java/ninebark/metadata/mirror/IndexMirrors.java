@@ -40,6 +40,7 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.FailureDomains;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
@@ -806,12 +807,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   }
 
   private static void pause() throws IOException {
-    try {
-      Thread.sleep(FIRST_POLL_INTERVAL);
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the index was mirrored");
-    }
+    Interruptibly.sleep(FIRST_POLL_INTERVAL, "interrupted while the index was mirrored");
   }
 
   /** Returns the disks on other devices with a complete mirror. */
@@ -959,8 +955,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
         LOG.error("too few disks have stored the set of index mirrors {}", set);
       }
     } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the set of mirrors was stored");
+      throw Interruptibly.failure("interrupted while the set of mirrors was stored");
     }
   }
 
@@ -1176,7 +1171,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       joining.remove(mirror);
       mirrors.add(mirror);
       publishSet();
-      LOG.info("disk {} has a mirror of the index", mirror.disk());
+      LOG.debug("disk {} has a mirror of the index", mirror.disk());
     }
   }
 

@@ -21,6 +21,7 @@ import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.rocks.TableFiles;
 import ninebark.storagenode.DiskId;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
@@ -265,8 +266,7 @@ final class Mirror implements AutoCloseable {
         try {
           wait(WAIT_MILLIS);
         } catch (InterruptedException stopping) {
-          Thread.currentThread().interrupt();
-          throw new InterruptedIOException("interrupted while an index mirror was written");
+          throw Interruptibly.failure("interrupted while an index mirror was written");
         }
         waited += Math.min(WAIT_MILLIS, (System.nanoTime() - start) / 1_000_000);
       }
@@ -391,8 +391,7 @@ final class Mirror implements AutoCloseable {
         thread.join(WAIT_MILLIS);
       }
     } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while an index mirror was scrubbed");
+      throw Interruptibly.failure("interrupted while an index mirror was scrubbed");
     }
   }
 

@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.zip.CRC32C;
 import ninebark.metadata.DamagedIndexException;
+import ninebark.storagenode.BlockChecksums;
 import ninebark.storagenode.file.Folders;
 
 /**
@@ -131,7 +131,7 @@ final class MirrorLog implements AutoCloseable {
     for (var entry : entries) {
       int start = bytes.position();
       bytes.putInt(entry.content.remaining()).putLong(entry.index).put(entry.content.duplicate());
-      bytes.putInt(crc(bytes.duplicate().flip().position(start)));
+      bytes.putInt(BlockChecksums.crc(bytes.duplicate().flip().position(start)));
     }
     if (syncInterval.isZero() && file.position() + size > allocated) {
       // A crash leaves the zeros behind, so a server that crashes again and again must write few.
@@ -169,12 +169,6 @@ final class MirrorLog implements AutoCloseable {
       var _ = file.write(zeros, from + zeros.position());
     }
     file.force(true);
-  }
-
-  private static int crc(ByteBuffer bytes) {
-    var crc = new CRC32C();
-    crc.update(bytes);
-    return (int) crc.getValue();
   }
 
   private static void write(FileChannel file, ByteBuffer bytes) throws IOException {
@@ -264,7 +258,7 @@ final class MirrorLog implements AutoCloseable {
       }
       var entry = read(file, at, ENTRY_HEAD_BYTES + length + CRC_BYTES);
       int crc = entry.getInt(ENTRY_HEAD_BYTES + length);
-      if (crc(entry.duplicate().limit(ENTRY_HEAD_BYTES + length)) != crc) {
+      if (BlockChecksums.crc(entry.duplicate().limit(ENTRY_HEAD_BYTES + length)) != crc) {
         return found;
       }
       found.add(new Located(index, new Position(path, at + ENTRY_HEAD_BYTES, length, crc)));

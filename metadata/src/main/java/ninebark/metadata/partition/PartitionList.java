@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Index;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Partition;
@@ -145,10 +146,8 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
   /** Returns a key as in addresses of S3. */
   public static String name(Index index, KeyPosition position) throws IOException {
     var bucket =
-        index.query(new Query.ListAllBuckets(position.bucket(), 1)).stream()
-            .filter(found -> found.id().equals(position.bucket()))
+        AllBuckets.find(index, position.bucket())
             .map(found -> found.name().value())
-            .findFirst()
             .orElse("(deleted bucket " + position.bucket().value() + ")");
     return bucket + "/" + position.key().value();
   }

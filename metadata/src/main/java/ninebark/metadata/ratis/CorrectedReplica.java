@@ -1,12 +1,12 @@
 package ninebark.metadata.ratis;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
+import ninebark.storagenode.Interruptibly;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -225,8 +225,7 @@ public final class CorrectedReplica {
         throw refusal(replica, "is still busy with an earlier request");
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for an earlier request");
+      throw Interruptibly.failure("interrupted while waiting for an earlier request");
     }
   }
 

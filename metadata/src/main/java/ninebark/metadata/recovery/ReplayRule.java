@@ -9,6 +9,7 @@ import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionState;
 import ninebark.metadata.recovery.ContentAssembler.CompleteContent;
+import ninebark.metadata.snapshot.Snapshot;
 
 /**
  * Decides which contents on the disks are newer than the snapshot, so that older bytes never
@@ -32,14 +33,11 @@ record ReplayRule(ClusterClock clock, long gcWatermark, Instant now, long newest
    */
   static final Duration MAX_COMMIT_TIME = Duration.ofMinutes(10);
 
-  /** The clocks of gateways and index replicas differ by less than this. */
-  static final Duration CLOCK_MARGIN = Duration.ofMinutes(1);
-
   private static final String OUTDATED =
       "older than the snapshot of the index, which does not reference it: never acknowledged, or deleted";
 
   private boolean isInFuture(long millis) {
-    return millis > now.plus(CLOCK_MARGIN).toEpochMilli();
+    return millis > now.plus(Snapshot.CLOCK_MARGIN).toEpochMilli();
   }
 
   /**
@@ -121,6 +119,6 @@ record ReplayRule(ClusterClock clock, long gcWatermark, Instant now, long newest
   }
 
   private static boolean isLaterThanItsCopy(CompleteContent content) {
-    return content.uploadedMillis() > content.storedMillis() + CLOCK_MARGIN.toMillis();
+    return content.uploadedMillis() > content.storedMillis() + Snapshot.CLOCK_MARGIN.toMillis();
   }
 }

@@ -222,10 +222,7 @@ final class RestoredSnapshots {
       if (!folders.isEmpty()) {
         // Gateways date renames, and leaders date snapshots.
         RecoveredReplica.merge(
-            merged,
-            folders,
-            restored.oldest().minus(ReplayRule.CLOCK_MARGIN).toEpochMilli(),
-            memory);
+            merged, folders, restored.oldest().minus(Snapshot.CLOCK_MARGIN).toEpochMilli(), memory);
         progress.report("merged " + (folders.size() + 1) + " partitions of the index into one");
       }
       merged.flush();

@@ -1,7 +1,6 @@
 package ninebark.metadata.recovery;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,6 +27,7 @@ import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
@@ -265,8 +265,7 @@ final class ShardInventory {
       }
       threads.finish();
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the disks were read");
+      throw Interruptibly.failure("interrupted while the disks were read");
     }
     return stripes;
   }

@@ -1,7 +1,6 @@
 package ninebark.metadata.recovery;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -17,6 +16,7 @@ import java.util.concurrent.Future;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StoredShard;
@@ -114,8 +114,7 @@ final class ShardListing implements AutoCloseable {
                 .formatted(disk.id(), Failures.describe(failed.getCause())),
             failed.getCause());
       } catch (InterruptedException _) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException("interrupted while shards were listed");
+        throw Interruptibly.failure("interrupted while shards were listed");
       }
     }
   }

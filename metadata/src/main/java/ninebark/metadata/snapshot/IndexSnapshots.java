@@ -51,8 +51,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores snapshots of the index on the disks at intervals. RocksDB's tables are immutable, so a
- * snapshot reads and stores only the tables that the previous one lacks. If an index that is not
- * split has not changed, its newest snapshot is still current, and nothing is read or stored.
+ * snapshot reads and stores only the tables that the previous one lacks. If the index has not
+ * changed, its newest snapshot is still current, and nothing is read or stored.
+ *
+ * <p>The recovery of a split index undoes the renames since the oldest snapshot of any partition.
+ * So an unchanged partition goes on with its snapshots until it has one from well after the last
+ * change of all partitions. It learns that time from their manifests.
  *
  * <p>Each replica has tables of its own, so a new leader stores all of them. It skips those that an
  * older snapshot still has from its last time as leader, and those of an attempt that has failed.
@@ -82,6 +86,26 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   /** The header of a manifest with its true time, which its key may not show. */
   private static final String TAKEN_AT = "x-amz-meta-taken-at";
 
+  /** The header with the time of the partition's first snapshot that had the same data. */
+  private static final String CHANGED_AT = "x-amz-meta-changed-at";
+
+  /**
+   * Numbers that rise with each applied entry that a recovery would miss.
+   *
+   * @param ofData counts the changes outside the bucket of the snapshots
+   * @param ofSnapshots counts the files that were deleted from that bucket
+   */
+  public record Changes(long ofData, long ofSnapshots) {}
+
+  /**
+   * The last snapshot that this process has stored of a partition.
+   *
+   * @param keys those of its manifest and its files
+   * @param largestBytes the length of the tables in the partition's largest kept snapshot
+   */
+  private record Stored(
+      Changes changes, Instant takenAt, Instant changedAt, Set<String> keys, long largestBytes) {}
+
   /** The replica whose rows are stored. */
   public interface Source extends IndexInspector {
     /** Returns true if this replica leads; only the leader stores snapshots. */
@@ -93,12 +117,8 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
     /** Copies the rows into a folder that does not exist yet. */
     void copyRows(Path into) throws IOException;
 
-    /**
-     * Returns a number that rises by one with each applied command that a recovery would miss. It
-     * is empty in a split index, whose recovery needs snapshots of about the same age from all
-     * partitions.
-     */
-    default Optional<Long> changeCount() throws IOException {
+    /** Returns empty if changes are not counted, so that no snapshot stays current. */
+    default Optional<Changes> changeCount() throws IOException {
       return Optional.empty();
     }
 
@@ -137,10 +157,12 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   /** The keys of the files that an unfinished snapshot has stored so far, by partition. */
   private final Map<Long, Set<String>> unfinishedFiles = new HashMap<>();
 
-  /** The {@link Source#changeCount} at which the newest snapshot lacks only its own files. */
-  private Optional<Long> unchangedCount = Optional.empty();
+  private final Map<Long, Stored> lastStored = new HashMap<>();
 
-  /** The length of the tables in the largest kept snapshot of the root partition. */
+  /** The time of the last snapshot with changes of any partition, once this round has read it. */
+  private Optional<Instant> lastChange = Optional.empty();
+
+  /** The length of the tables in the largest kept snapshot, while a further one is stored. */
   private long largestBytes;
 
   /** The time at which the next snapshot of the root partition is due, while this replica leads. */
@@ -262,15 +284,37 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   public static Optional<Instant> storedUntil(Index index, Instant now) throws IOException {
     var bucket = index.query(new Query.FindBucket(SnapshotNames.BUCKET));
     var times = new ArrayList<Instant>();
-    for (var partition : bucket.isEmpty() ? List.<Index>of() : index.partitions()) {
-      // Until a new partition has a snapshot, its predecessor stores none.
-      long number = partition.query(new Query.ReadPartitionBounds()).number();
-      var manifests = SnapshotBucket.keys(index, bucket.get(), SnapshotNames.manifests(number));
-      if (!manifests.isEmpty()) {
-        times.add(takenAt(index, bucket.get(), manifests.getLast(), now));
-      }
+    for (var manifest :
+        bucket.isEmpty() ? List.<String>of() : newestManifests(index, bucket.get())) {
+      times.add(takenAt(index, bucket.get(), manifest, now));
     }
     return times.stream().min(Comparator.naturalOrder());
+  }
+
+  private static List<String> newestManifests(Index index, Bucket bucket) throws IOException {
+    var newest = new ArrayList<String>();
+    for (var partition : index.partitions()) {
+      // Until a new partition has a snapshot, its predecessor stores none.
+      long number = partition.query(new Query.ReadPartitionBounds()).number();
+      var manifests = SnapshotBucket.keys(index, bucket, SnapshotNames.manifests(number));
+      if (!manifests.isEmpty()) {
+        newest.add(manifests.getLast());
+      }
+    }
+    return newest;
+  }
+
+  private Instant lastChange(Bucket bucket) throws IOException {
+    if (lastChange.isEmpty()) {
+      var times = new ArrayList<>(List.of(Instant.EPOCH));
+      for (var manifest : newestManifests(index, bucket)) {
+        times.add(
+            header(index, bucket, manifest, CHANGED_AT)
+                .orElse(Instant.ofEpochMilli(SnapshotNames.takenMillis(manifest))));
+      }
+      lastChange = times.stream().max(Comparator.naturalOrder());
+    }
+    return lastChange.orElseThrow();
   }
 
   /**
@@ -283,13 +327,18 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
     if (!StoreTime.isInFuture(named, now)) {
       return named;
     }
+    return header(index, bucket, manifest, TAKEN_AT)
+        .filter(time -> !StoreTime.isInFuture(time, now))
+        .orElse(Instant.EPOCH);
+  }
+
+  private static Optional<Instant> header(Index index, Bucket bucket, String manifest, String name)
+      throws IOException {
     return index.query(new Query.HeadObject(bucket.id(), new ObjectKey(manifest))).hit().stream()
         .flatMap(object -> object.headers().stream())
-        .filter(header -> header.name().equals(TAKEN_AT))
+        .filter(header -> header.name().equals(name))
         .map(header -> Instant.parse(header.value()))
-        .filter(time -> !StoreTime.isInFuture(time, now))
-        .findFirst()
-        .orElse(Instant.EPOCH);
+        .findFirst();
   }
 
   private double newestSeconds() {
@@ -301,6 +350,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   private Duration run() throws IOException {
     long now = System.nanoTime();
     isRestingCurrent = false;
+    lastChange = Optional.empty();
     if (!isNewestKnown) {
       isNewestKnown = true;
       dueNanos.put(0L, now + atMostInterval(FIRST_DELAY).toNanos());
@@ -333,7 +383,11 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
             dueNanos.getOrDefault(number, now) - now,
             isRequested ? earliestNanos - now : Long.MAX_VALUE);
     if (leftNanos > 0) {
-      if (number == 0 && !isRequested && index.activity().isResting() && isCurrent()) {
+      // The changes of other partitions may not show in this process.
+      if (!isSplit(partition)
+          && !isRequested
+          && index.activity().isResting()
+          && isCurrent(partition)) {
         isRestingCurrent = true;
       } else {
         loop.dueIn(Duration.ofNanos(leftNanos));
@@ -354,7 +408,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
     attemptedNanos.put(number, began);
     try {
       if (number != 0) {
-        var _ = take(partition);
+        takeIfChanged(partition);
       } else {
         dueAt = dueAt.or(() -> Optional.of(clock.instant()));
         takeIfChanged();
@@ -381,6 +435,10 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
     }
   }
 
+  private static boolean isSplit(Source partition) {
+    return !partition.bounds().equals(PartitionBounds.ALL);
+  }
+
   private static long numberOf(Source partition) {
     return partition.bounds().number();
   }
@@ -396,22 +454,40 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
    * Stores a snapshot of the root partition, unless the newest snapshot is still current. After the
    * index has shrunk, further snapshots displace the large ones, even if nothing changes.
    */
-  void takeIfChanged() throws IOException {
+  public void takeIfChanged() throws IOException {
     var now = clock.instant();
     // A linearizable query waits until the replica has applied all that is committed.
     var _ = index.query(new Query.ReadClock());
-    if (isCurrent()) {
-      newest = Optional.of(now);
+    lastChange = Optional.empty();
+    takeIfChanged(source);
+    newest = Optional.of(now);
+  }
+
+  private void takeIfChanged(Source partition) throws IOException {
+    if (isCurrent(partition)) {
       taken.increment();
     } else {
-      var _ = take();
+      var _ = take(partition);
     }
   }
 
-  private boolean isCurrent() throws IOException {
-    return unchangedCount.isPresent()
-        && unchangedCount.equals(source.changeCount())
-        && !source.hasShrunkFrom(largestBytes);
+  private boolean isCurrent(Source partition) throws IOException {
+    long number = numberOf(partition);
+    var last = lastStored.get(number);
+    if (last == null
+        || !partition.changeCount().equals(Optional.of(last.changes))
+        || partition.hasShrunkFrom(last.largestBytes)) {
+      return false;
+    }
+    if (!isSplit(partition)) {
+      return true;
+    }
+    // Only the partition with the bucket counts the deletion of a lost file.
+    var bucket = storage.bucket();
+    var present = new HashSet<>(manifests(bucket, number));
+    present.addAll(storage.keys(bucket, SnapshotNames.files(number)));
+    return present.containsAll(last.keys)
+        && last.takenAt.minus(Snapshot.CLOCK_MARGIN).isAfter(lastChange(bucket));
   }
 
   /** Stores a snapshot of the root partition. The oldest snapshots make room for it. */
@@ -424,7 +500,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   private Snapshot take(Source from) throws IOException {
     Folders.delete(work);
     long partition = numberOf(from);
-    unchangedCount = Optional.empty();
+    var last = Optional.ofNullable(lastStored.remove(partition));
     largestBytes = 0;
     try {
       from.prepare();
@@ -451,8 +527,19 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       var files = copy.storeFiles();
       var snapshot = new Snapshot(cluster, takenAt, files, Map.of());
       var manifest = nextManifest(bucket, partition, takenAt);
-      var date = new Header(TAKEN_AT, takenAt.toString());
-      var _ = storage.store(bucket, manifest, SnapshotFormat.encode(snapshot), date);
+      var changedAt =
+          last.filter(
+                  one -> countBefore.map(Changes::ofData).equals(Optional.of(one.changes.ofData)))
+              .map(Stored::changedAt)
+              .orElse(takenAt);
+      var _ =
+          storage.store(
+              bucket,
+              manifest,
+              SnapshotFormat.encode(snapshot),
+              new Header(TAKEN_AT, takenAt.toString()),
+              new Header(CHANGED_AT, changedAt.toString()));
+      lastChange = lastChange.filter(changedAt::isBefore);
       taken.increment();
       unfinishedFiles.remove(partition);
       if (!deletesFirst) {
@@ -460,10 +547,13 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       }
       if (partition == 0) {
         deleteMerged(bucket);
-        largestBytes = Math.max(largestBytes, snapshot.tableBytes());
-        // Each new file and the manifest took one command.
-        unchangedCount = countBefore.map(count -> count + copy.storedCount + 1);
       }
+      copy.keys.add(manifest.value());
+      long largest = Math.max(largestBytes, snapshot.tableBytes());
+      countBefore.ifPresent(
+          changes ->
+              lastStored.put(
+                  partition, new Stored(changes, takenAt, changedAt, copy.keys, largest)));
       return snapshot;
     } catch (DiskFullException full) {
       unfinishedFiles.remove(partition);
@@ -555,7 +645,6 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
     private final boolean reusesFiles;
     private final Set<String> keys = new HashSet<>();
     private boolean isInspected;
-    private int storedCount;
 
     /**
      * @param previous the files of the newest snapshot
@@ -589,7 +678,9 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       long bytes = Files.size(path);
       long crc64 = tables.of(path);
       var key = new ObjectKey(SnapshotNames.file(numberOf(from), name, crc64));
-      keys.add(key.value());
+      if (bytes > 0) {
+        keys.add(key.value());
+      }
       if (reusesFiles) {
         // Rebalancing may have moved the stripes since the last snapshot. The old ones are garbage.
         // A file that has lost a stripe was deleted; see LostSnapshotFiles.
@@ -617,7 +708,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
         tables.forget(name);
         throw failure;
       }
-      storedCount += extents.isEmpty() ? 0 : 1;
+
       bytesStored.increment((double) bytes);
       return new StoredFile(name, bytes, crc64, extents, fingerprint);
     }

@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A snapshot reuses each table that an earlier snapshot has stored, without reading it. One lost
  * stripe would therefore make all later snapshots unusable, for as long as RocksDB keeps that
- * table. The deletion is a change of the index, so the next snapshot is stored even if the store is
- * idle, and it stores the missing file again. That also works if another process stores the
- * snapshots.
+ * table. A snapshot that lacks a file is not current, so the next snapshot is stored even if the
+ * store is idle, and it stores the missing file again. That also works if another process stores
+ * the snapshots.
  */
 public final class LostSnapshotFiles {
   private static final Logger LOG = LoggerFactory.getLogger(LostSnapshotFiles.class);
@@ -56,9 +56,7 @@ public final class LostSnapshotFiles {
       Index index, Predicate<Extent> isLost, Consumer<String> report) throws IOException {
     var deleted = new HashSet<StripeId>();
     var bucket =
-        index
-            .query(new Query.FindBucket(SnapshotNames.BUCKET))
-            .filter(found -> found.owner().equals(SnapshotNames.ACCOUNT));
+        index.query(new Query.FindBucket(SnapshotNames.BUCKET)).filter(SnapshotNames::isOwn);
     if (bucket.isEmpty()) {
       return deleted;
     }

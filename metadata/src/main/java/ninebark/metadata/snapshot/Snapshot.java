@@ -1,5 +1,6 @@
 package ninebark.metadata.snapshot;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -19,6 +20,9 @@ import ninebark.storagenode.record.Since;
  */
 public record Snapshot(
     UUID cluster, Instant takenAt, List<StoredFile> files, Map<String, String> joinedNodes) {
+  /** The clocks of gateways and index replicas differ by less than this. */
+  public static final Duration CLOCK_MARGIN = Duration.ofMinutes(1);
+
   /**
    * @param crc64 CRC64NVME of its bytes
    * @param extents empty for an empty file

@@ -2,10 +2,9 @@ package ninebark.metadata.snapshot;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
-import java.util.regex.Pattern;
 import ninebark.metadata.AccountId;
+import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;
-import ninebark.metadata.ObjectKey;
 import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.StripeOwner;
 
@@ -28,9 +27,6 @@ public final class SnapshotNames {
 
   /** Beginning of the names of all partitions but the root partition. */
   static final String PARTITIONS = "partitions/";
-
-  private static final Pattern KEY =
-      Pattern.compile("(partitions/\\d+/)?(manifests/\\d{15}|files/[^/]+-\\p{XDigit}+)");
 
   private SnapshotNames() {}
 
@@ -76,8 +72,9 @@ public final class SnapshotNames {
     return Long.parseLong(manifest.substring(manifest.lastIndexOf('/') + 1));
   }
 
-  public static boolean mayBeOfSnapshot(ObjectKey key) {
-    return KEY.matcher(key.value()).matches();
+  /** Returns true for the internal bucket, but not for a client's bucket with its name. */
+  public static boolean isOwn(Bucket bucket) {
+    return bucket.name().equals(BUCKET) && bucket.owner().equals(ACCOUNT);
   }
 
   /** Returns true for the manifests of all partitions. */

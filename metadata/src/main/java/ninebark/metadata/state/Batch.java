@@ -362,12 +362,7 @@ final class Batch {
 
   /** Returns the keyspace's copy of a bucket's settings. */
   Optional<Bucket> bucket(BucketId id) {
-    return buckets.computeIfAbsent(
-        id,
-        bucket -> {
-          var key = RowKeys.bucketId(bucket);
-          return draft.get(Family.BUCKETS, key).map(value -> RecordRow.BUCKET.decode(key, value));
-        });
+    return buckets.computeIfAbsent(id, bucket -> PartitionState.bucket(draft, bucket));
   }
 
   /** Stores changed bucket settings in the keyspace's copy. */

@@ -60,16 +60,9 @@ final class ObjectWalk {
         }
       }
       Optional<String> resume =
-          walk.isValid() ? Optional.of(nameOf(entries.getLast())) : Optional.empty();
+          walk.isValid() ? Optional.of(entries.getLast().key()) : Optional.empty();
       return new Listing(entries, resume, rowsTouched);
     }
-  }
-
-  private static String nameOf(Listing.Entry entry) {
-    return switch (entry) {
-      case Listing.Entry.Key listed -> listed.key();
-      case Listing.Entry.CommonPrefix(var commonPrefix) -> commonPrefix;
-    };
   }
 
   Query.UploadListing uploads(

@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.AccountUse;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Partition;
@@ -59,6 +60,12 @@ public final class PartitionState {
   /** Returns the highest id that a bucket of the root partition ever had. */
   public static long lastBucket(Rows rows) {
     return IndexState.of(rows).lastBucket();
+  }
+
+  /** Returns the partition's copy of a bucket. */
+  public static Optional<Bucket> bucket(Rows rows, BucketId id) {
+    var key = RowKeys.bucketId(id);
+    return rows.get(Family.BUCKETS, key).map(value -> RecordRow.BUCKET.decode(key, value));
   }
 
   /** Returns true unless the rows still contain keys of another partition. */

@@ -2,9 +2,9 @@ package ninebark.metadata.state;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
+import ninebark.erasure.checksum.Sha256;
 import ninebark.metadata.rows.Cursor;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.RowKeys;
@@ -18,29 +18,25 @@ public final class StateHash {
   private StateHash() {}
 
   public static String of(Rows rows) {
-    try {
-      var sha = MessageDigest.getInstance("SHA-256");
-      var start = new byte[0];
-      for (var family : Family.values()) {
-        try (var walk = rows.scan(family, start, RowKeys.after(start))) {
-          for (; walk.isValid(); walk.next()) {
-            boolean position =
-                family == Family.SYSTEM
-                    && (isAt(walk, RowKeys.APPLIED)
-                        || isAt(walk, RowKeys.HISTORY)
-                        || isAt(walk, RowKeys.DIGEST));
-            if (!position) {
-              sha.update(family.columnFamily().getBytes(StandardCharsets.US_ASCII));
-              update(sha, walk.key(), walk.keyLength());
-              update(sha, walk.value(), walk.valueLength());
-            }
+    var sha = Sha256.start();
+    var start = new byte[0];
+    for (var family : Family.values()) {
+      try (var walk = rows.scan(family, start, RowKeys.after(start))) {
+        for (; walk.isValid(); walk.next()) {
+          boolean position =
+              family == Family.SYSTEM
+                  && (isAt(walk, RowKeys.APPLIED)
+                      || isAt(walk, RowKeys.HISTORY)
+                      || isAt(walk, RowKeys.DIGEST));
+          if (!position) {
+            sha.update(family.columnFamily().getBytes(StandardCharsets.US_ASCII));
+            update(sha, walk.key(), walk.keyLength());
+            update(sha, walk.value(), walk.valueLength());
           }
         }
       }
-      return HexFormat.of().formatHex(sha.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
     }
+    return HexFormat.of().formatHex(sha.digest());
   }
 
   private static boolean isAt(Cursor walk, byte[] key) {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.erasure.Scheme;
@@ -27,6 +28,7 @@ import ninebark.erasure.checksum.Crc;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
 import ninebark.metadata.ReferencePosition;
 import ninebark.metadata.Reply;
@@ -385,6 +387,7 @@ class IndexSnapshotsTest {
   private final class LinkedTables implements IndexSnapshots.Source {
     final List<Path> tables = new ArrayList<>();
     long clientChanges;
+    PartitionBounds bounds = PartitionBounds.ALL;
 
     void add(int number, int fill) throws IOException {
       var table = folder.resolve("%06d.sst".formatted(number));
@@ -415,10 +418,14 @@ class IndexSnapshotsTest {
       return tableBytes > 2_000L * tables.size();
     }
 
-    /** Each object that a snapshot stores has one stripe, and takes one command. */
     @Override
-    public Optional<Long> changeCount() {
-      return Optional.of(clientChanges + stripes.count);
+    public PartitionBounds bounds() {
+      return bounds;
+    }
+
+    @Override
+    public Optional<IndexSnapshots.Changes> changeCount() {
+      return Optional.of(new IndexSnapshots.Changes(clientChanges, 0));
     }
 
     @Override
@@ -469,6 +476,39 @@ class IndexSnapshotsTest {
     snapshots.takeIfChanged();
     assertThat(stripes.count).as("the table and a manifest").isEqualTo(stored + 2);
     assertThat(readBytes()).isEqualTo((size + 1) * 1_000);
+  }
+
+  @Test
+  void an_unchanged_partition_follows_the_changes_of_others_and_then_stores_nothing()
+      throws Exception {
+    var replica = new LinkedTables();
+    replica.add(1, 1);
+    replica.bounds = new PartitionBounds(Optional.empty(), Optional.empty(), true);
+    var snapshots = snapshotsOf(replica);
+    var bucket = new SnapshotBucket(index, storage());
+    Callable<Long> storedInAnHour =
+        () -> {
+          long before = stripes.count;
+          for (int round = 0; round < 6; round++) {
+            snapshots.takeIfChanged();
+            millis.addAndGet(Duration.ofMinutes(10).toMillis());
+          }
+          return stripes.count - before;
+        };
+
+    assertThat(storedInAnHour.call()).as("the table, its manifest and a later one").isEqualTo(3);
+    assertThat(storedInAnHour.call()).isZero();
+
+    // This index has one partition, so a manifest of another process stands for a second one.
+    bucket.store(
+        bucket.bucket(),
+        new ObjectKey(SnapshotNames.manifest(0, millis.get())),
+        SnapshotFormat.encode(
+            new Snapshot(new UUID(1, 1), Instant.ofEpochMilli(millis.get()), List.of(), Map.of())));
+    assertThat(storedInAnHour.call()).isOne();
+
+    bucket.delete(bucket.bucket(), bucket.keys(bucket.bucket(), SnapshotNames.files(0)).getFirst());
+    assertThat(storedInAnHour.call()).as("the lost table and a manifest").isEqualTo(2);
   }
 
   @Test

@@ -21,6 +21,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.Versioning;
+import ninebark.metadata.fixture.HostileCommands;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
@@ -61,6 +62,27 @@ class LeftoverTotalsTest {
     assertThat(sums.noncurrentBytes())
         .isEqualTo(isVersioned ? Map.of("STANDARD", replacedBytes) : Map.of());
     assertThat(sums.unlistedGarbageBytes()).isEqualTo(isVersioned ? 0 : replacedBytes);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {20, 2_000})
+  void the_steps_depend_on_the_noncurrent_versions_and_not_on_the_objects(int objectCount) {
+    var reply =
+        index.submit(
+            new Command.CreateBucket(new BucketName("bucket"), new AccountId("a"), "us-east-1"));
+    var bucket = ((Reply.CreateBucket.Created) reply).bucket().id();
+    index.submit(new Command.SetVersioning(bucket, Versioning.ENABLED));
+    for (int i = 0; i < objectCount + 95; i++) {
+      index.submit(HostileCommands.put(bucket, "key-" + i % objectCount));
+    }
+    index.submit(new Command.RaiseFeatureLevel(Ledger.Leftovers.LEVEL));
+
+    int stepCount = 0;
+    for (; index.query(new Query.ReadLeftovers()).isEmpty(); stepCount++) {
+      index.submit(new Command.BuildLedger(10));
+    }
+
+    assertThat(stepCount).isEqualTo(10);
   }
 
   private void overwrite(BucketId bucket) {

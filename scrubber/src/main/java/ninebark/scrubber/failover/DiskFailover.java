@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.scrubber.repair.RepairConfig;
@@ -53,6 +54,7 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
   private final CurrentClusterMap map;
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final Function<DiskId, Optional<DiskFault>> faults;
+  private final Predicate<DiskId> isBehindBrokenLink;
   private final BooleanSupplier isBackgroundLeader;
   private final Consumer<ClusterMap> mapListener;
   private final Runnable disksReturned;
@@ -77,6 +79,7 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
 
   /**
    * @param faults returns the reason why a disk is suspect or offline
+   * @param isBehindBrokenLink true if only other machines reach the node of a disk; it may ask them
    * @param mapListener receives the map at each update, also if it has not changed
    * @param disksReturned runs when failed disks are back with what they held
    * @param losses the grace time after which a disk counts as failed
@@ -87,6 +90,7 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
       CurrentClusterMap map,
       Function<DiskId, Optional<ShardDisk>> disks,
       Function<DiskId, Optional<DiskFault>> faults,
+      Predicate<DiskId> isBehindBrokenLink,
       BooleanSupplier isBackgroundLeader,
       Consumer<ClusterMap> mapListener,
       Runnable disksReturned,
@@ -95,6 +99,7 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
     this.map = map;
     this.disks = disks;
     this.faults = faults;
+    this.isBehindBrokenLink = isBehindBrokenLink;
     this.isBackgroundLeader = isBackgroundLeader;
     this.mapListener = mapListener;
     this.disksReturned = disksReturned;
@@ -181,10 +186,22 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
     var released =
         FailedDisks.mayReturnTogether(current, lost, losses.networkFaultPercent())
             ? Optional.<ClusterMap>empty()
-            : HandoffDisks.release(current, lost);
+            : HandoffDisks.release(current, lostHandoffDisks(current, lost));
     return HandoffDisks.assign(released.orElse(current), this::takesWrites, offline::containsKey)
         .map(assigned -> current.withGroups(assigned.groups()))
         .or(() -> released);
+  }
+
+  /**
+   * A handoff disk behind a broken link is kept. The machine at the other end still needs its
+   * shards, and would assign it again at once.
+   */
+  private Set<DiskId> lostHandoffDisks(ClusterMap current, Set<DiskId> unreachable) {
+    return current.groups().stream()
+        .flatMap(group -> group.handoffDisks().values().stream())
+        .distinct()
+        .filter(disk -> unreachable.contains(disk) && !isBehindBrokenLink.test(disk))
+        .collect(Collectors.toSet());
   }
 
   private Result replaced(ClusterMap current) {

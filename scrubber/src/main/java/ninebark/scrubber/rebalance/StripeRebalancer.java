@@ -40,6 +40,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDamagedException;
@@ -376,8 +377,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
         }
         workingSinceNanos = System.nanoTime();
       } catch (InterruptedException _) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException("interrupted during rebalancing");
+        throw Interruptibly.failure("interrupted during rebalancing");
       } finally {
         resting.unlock();
       }

@@ -15,7 +15,8 @@ import ninebark.storagenode.PlacementGroup;
  *
  * <p>Only a stripe that lacks a single shard and can lose another yields in this way. All others
  * have the share 1, and also take slots that rest. The nines count on that ({@link
- * ninebark.storagenode.planner.MissingTime}).
+ * ninebark.storagenode.planner.MissingTime}). A rebuild with only one parity shard left gets a
+ * third more than s, because the nines of such a code have no other margin for aged drives.
  *
  * <p>Threads: one at a time.
  */
@@ -76,6 +77,9 @@ final class RepairThrottle {
   void ended(PlannedRepair plan, long tookNanos, long nowNanos, boolean clientsAreBusy) {
     running--;
     int percent = config.busySharePercent();
+    if (plan.listed().isPresent() && plan.remainingRedundancy() == 1) {
+      percent = Math.ceilDiv(percent * 4, 3);
+    }
     if (clientsAreBusy && plan.yieldsToClients() && percent < 100) {
       if (plan.listed().isPresent() && config.repairsAtOnce() > SATURATING_BATCHES) {
         percent = Math.ceilDiv(percent * SATURATING_BATCHES, config.repairsAtOnce());

@@ -49,6 +49,7 @@ class LossHistoryTest {
               map,
               store.cluster::disk,
               _ -> Optional.empty(),
+              _ -> false,
               () -> true,
               _ -> {},
               () -> {},

@@ -156,6 +156,7 @@ class OperatorModelTest {
               map,
               store::disk,
               _ -> Optional.empty(),
+              _ -> false,
               () -> store.leads(this),
               _ -> {},
               () -> {},

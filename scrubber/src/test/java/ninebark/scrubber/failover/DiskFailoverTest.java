@@ -33,6 +33,7 @@ class DiskFailoverTest {
             map,
             cluster::disk,
             id -> Optional.of(fault).filter(_ -> id.equals(disk)),
+            _ -> false,
             () -> true,
             _ -> {},
             () -> {},

@@ -63,6 +63,7 @@ class RebalancerTest {
             map,
             cluster::disk,
             _ -> Optional.empty(),
+            _ -> false,
             () -> true,
             _ -> {},
             () -> {},

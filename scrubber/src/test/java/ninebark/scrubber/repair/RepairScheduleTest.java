@@ -295,6 +295,22 @@ class RepairScheduleTest {
   }
 
   @Test
+  void a_rebuild_with_one_parity_shard_left_pauses_less() {
+    world.groups.replaceAll((id, group) -> new PlacementGroup(id, Scheme.rs(12, 2), group.disks()));
+    var schedule = new RepairSchedule(config(100, 1, 4));
+    var listed = Optional.of(new ListedStripe(1 << 20, Map.of(), 12));
+    schedule.report(loss(0, 1, START, 5), listed, world);
+    schedule.report(loss(0, 2, START, 5), listed, world);
+    var first = schedule.begin(world, now).getFirst();
+    pass(Duration.ofSeconds(1));
+    schedule.ended(first, intact(first), world, now);
+    pass(Duration.ofMillis(2_600));
+    assertThat(schedule.begin(world, now)).isEmpty();
+    pass(Duration.ofMillis(150));
+    assertThat(schedule.begin(world, now)).hasSize(1);
+  }
+
+  @Test
   void no_disk_serves_more_repairs_than_its_limit() {
     var random = new Random(4);
     var schedule = new RepairSchedule(config(1000, 50, 3));

@@ -1,6 +1,8 @@
 package ninebark.storagenode.background;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -40,6 +42,7 @@ public final class Activity {
   private final Duration settlingTime;
   private final AtomicLong lastDemandNanos = new AtomicLong();
   private volatile Optional<Rest> lastRest = Optional.empty();
+  private volatile boolean letsDrivesSleep;
 
   /** The time from the last demand before a rest to the demand that has ended it. */
   private record Rest(long fromNanos, long untilNanos) {}
@@ -112,6 +115,28 @@ public final class Activity {
 
   public boolean isResting() {
     return demandCount.get() == 0 && awakeTime().isZero();
+  }
+
+  /** Sets whether the owner wants the drives left alone at rest, before the workers start. */
+  public void letDrivesSleep(boolean maySleep) {
+    letsDrivesSleep = maySleep;
+  }
+
+  public boolean letsDrivesSleep() {
+    return letsDrivesSleep;
+  }
+
+  /** Returns true if the process rests, and its drives may have spun down. */
+  public boolean isAsleep() {
+    return letsDrivesSleep && isResting();
+  }
+
+  /**
+   * Returns a time as it counts for regular work that wakes the drives. While they sleep, it is the
+   * beginning of its day in UTC, so that all such work becomes due together, once a day.
+   */
+  public Instant forSchedule(Instant time) {
+    return isAsleep() ? time.truncatedTo(ChronoUnit.DAYS) : time;
   }
 
   /**

@@ -6,6 +6,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
+import ninebark.storagenode.Interruptibly;
 
 /**
  * Runs a limited number of pieces of work at once, and completes those that have begun even if one
@@ -36,12 +37,7 @@ public final class ParallelWork implements AutoCloseable {
       piece.run();
       return;
     }
-    try {
-      free.acquire();
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for other work");
-    }
+    Interruptibly.await(() -> free.acquire(), "interrupted while waiting for other work");
     threads.execute(
         () -> {
           try {

@@ -6,14 +6,7 @@ import java.util.List;
 public final class ConfigException extends Exception {
   private static final long serialVersionUID = 1;
 
-  private final transient List<String> problems;
-
   public ConfigException(String source, List<String> problems) {
     super(source + ": found problems:\n  " + String.join("\n  ", problems));
-    this.problems = List.copyOf(problems);
-  }
-
-  public List<String> problems() {
-    return problems;
   }
 }

@@ -32,6 +32,7 @@ final class CachedFile implements AutoCloseable {
   private static final int MAP_SHARED = 1;
   private static final long MAP_FAILED = -1;
   private static final int POSIX_FADV_WILLNEED = 3;
+  private static final int POSIX_FADV_DONTNEED = 4;
 
   /** The length of a full container. */
   private static final long MAPPED_BYTES = 256L << 20;
@@ -126,13 +127,19 @@ final class CachedFile implements AutoCloseable {
 
   /** Starts to load a range into the page cache. May wait for the disk. */
   void load(long from, long to) {
+    for (long at = from / pageBytes * pageBytes; at < to; at += ADVICE_BYTES) {
+      advise(at, Math.min(ADVICE_BYTES, to - at), POSIX_FADV_WILLNEED);
+    }
+  }
+
+  /** Drops the whole pages of a range from the page cache. May wait for the disk. */
+  void evict(long from, long to) {
+    advise(from, to - from, POSIX_FADV_DONTNEED);
+  }
+
+  private void advise(long from, long length, int advice) {
     try {
-      for (long at = from / pageBytes * pageBytes; at < to; at += ADVICE_BYTES) {
-        int _ =
-            (int)
-                calls.fadvise.invokeExact(
-                    descriptor, at, Math.min(ADVICE_BYTES, to - at), POSIX_FADV_WILLNEED);
-      }
+      int _ = (int) calls.fadvise.invokeExact(descriptor, from, length, advice);
     } catch (Throwable bug) {
       throw new AssertionError("posix_fadvise: linked with a wrong signature", bug);
     }

@@ -36,6 +36,9 @@ public interface DiskFile extends Closeable {
    */
   default void readAhead(long from, long to) throws IOException {}
 
+  /** Drops a range from the page cache. May wait for the disk. */
+  default void evict(long from, long to) throws IOException {}
+
   /** Writes the remaining bytes of all buffers, one after the other, from {@code position}. */
   void write(List<ByteBuffer> from, long position) throws IOException;
 

@@ -5,6 +5,7 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
@@ -46,6 +47,13 @@ public final class HugePages {
       discard(whole);
     }
     return memory;
+  }
+
+  /** Returns a direct buffer of which only the pages that are used take memory. */
+  public static ByteBuffer untouched(int bytes) {
+    var buffer = ByteBuffer.allocateDirect(bytes);
+    discard(MemorySegment.ofBuffer(buffer));
+    return buffer;
   }
 
   /** Returns the pages of a buffer to the system. It stays usable, but its content is lost. */

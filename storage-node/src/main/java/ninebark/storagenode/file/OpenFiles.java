@@ -145,6 +145,12 @@ final class OpenFiles {
       }
     }
 
+    /** Drops a range from the page cache. Called within {@link #use}. */
+    void evict(long from, long to) {
+      openForCachedReads();
+      cached.ifPresent(file -> file.evict(from, to));
+    }
+
     /** Reads bytes that are in the page cache; returns false if some are not. */
     boolean readCached(MemorySegment into, long position) {
       CachedFile file;

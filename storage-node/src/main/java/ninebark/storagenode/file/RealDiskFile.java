@@ -70,6 +70,15 @@ final class RealDiskFile implements DiskFile {
         });
   }
 
+  @Override
+  public void evict(long from, long to) throws IOException {
+    file.use(
+        channel -> {
+          file.evict(from, to);
+          return channel;
+        });
+  }
+
   private static int read(FileChannel channel, ByteBuffer into, long position) throws IOException {
     int start = into.position();
     while (into.hasRemaining()) {

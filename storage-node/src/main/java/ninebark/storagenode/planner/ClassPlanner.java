@@ -118,8 +118,9 @@ public final class ClassPlanner {
 
   /**
    * Returns the codes in use if they stay. Other codes re-encode all data, so neither a start nor
-   * other settings nor further drives replace codes that the disks can still provide. Drains and
-   * joins may, because they show their result first.
+   * other settings nor further drives replace codes that the disks can still provide. Drains may,
+   * because they show their result first, and joins within the limits of {@link
+   * StorePlanner#withoutConsent}.
    */
   private Optional<Schemes> kept(String name, Optional<String> deviceClass) {
     var inUse =

@@ -8,7 +8,9 @@ import ninebark.storagenode.file.DeviceClass;
  *
  * <p>The whole rebuild at full speed counts for each shard, although the average shard is back
  * after half of it. That margin covers busy clients. They halve the rate only while a stripe lacks
- * a single shard, and a stripe that lacks more is repaired without pauses.
+ * a single shard, and a stripe that lacks more is repaired without pauses. It also covers aged hard
+ * disks whose shards are split, which are up to a fifth slower. DECISIONS.md of the scrubber has
+ * the arithmetic.
  *
  * @param detection the time until the drive counts as failed
  * @param replacement the wait for a new drive; zero if other disks take over
@@ -19,6 +21,9 @@ public record MissingTime(
     Duration detection, Duration replacement, long bytes, double bytesPerSecond) {
   /** The length of the shards of a full pack, for which the assumed rates hold. */
   public static final double FULL_SHARD_BYTES = 4 << 20;
+
+  /** The length of the parts that the AWS CLI uploads. Each part becomes a stripe of its own. */
+  public static final double PART_BYTES = 8 << 20;
 
   /**
    * The bytes that a hard disk could transfer in the time of the seeks that a rebuild needs for

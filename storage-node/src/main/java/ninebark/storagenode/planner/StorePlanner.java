@@ -43,6 +43,9 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
   /** A code that holds less than this share more is not offered. */
   private static final double NOTABLE_GAIN = 0.03;
 
+  /** Less data is re-encoded within a minute, so a store that is being set up need not ask. */
+  private static final long NOTABLE_BYTES = 1L << 30;
+
   public enum Kind {
     SERVER,
     CLUSTER,
@@ -232,6 +235,47 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
       }
     }
     return keepCodes(before, changed);
+  }
+
+  /**
+   * Returns the map that follows {@code before} without the owner's consent to other codes. Further
+   * disks and machines re-encode the stored data only if the present codes would defeat their
+   * purpose: if the store would still survive no failed drive or no lost AZ, or would lose space or
+   * protection. Any other gain becomes an {@link #offer}.
+   *
+   * @param planned the result of {@link #plan(ClusterMap, ClusterMap)}
+   */
+  public ClusterMap withoutConsent(
+      ClusterMap before, ClusterMap changed, ClusterMap planned, GroupBytes stored) {
+    var present = shape(before);
+    var best = shape(planned);
+    // A third machine that follows the second directly must not have the data re-encoded twice.
+    long pendingBytes = present.reencodedBytes(stored);
+    long furtherBytes = best.reencodedBytes(stored) - pendingBytes;
+    if (!onlyAdds(before, changed) || furtherBytes < Math.max(NOTABLE_BYTES, pendingBytes)) {
+      return planned;
+    }
+    try {
+      var kept = keepCodes(before, changed);
+      var after = shape(kept);
+      boolean suffices =
+          (after.survivesDrive() || !best.survivesDrive())
+              && (kind == Kind.SERVER || after.survivesAz() || !best.survivesAz())
+              && after.lostClass(best).isEmpty()
+              && after.lostProtection(present).isEmpty()
+              && after.usableBytes() >= Math.min(present.usableBytes(), best.usableBytes());
+      return suffices ? kept : planned;
+    } catch (ConfigException _) {
+      // The disks cannot provide the present codes any more.
+      return planned;
+    }
+  }
+
+  /** Returns true if disks join, and none leave. */
+  public static boolean onlyAdds(ClusterMap before, ClusterMap changed) {
+    var earlier = before.remainingDisks().stream().map(DiskLocation::disk).toList();
+    var later = changed.remainingDisks().stream().map(DiskLocation::disk).toList();
+    return later.size() > earlier.size() && Set.copyOf(later).containsAll(earlier);
   }
 
   /** Gives a drive that has replaced a smaller or larger drive its share of the data. */

@@ -173,6 +173,13 @@ public final class StoreShape {
         .anyMatch(survived -> survived.azs().survived() > 0);
   }
 
+  /** Returns true if all data of the class STANDARD survives the failure of a drive. */
+  boolean survivesDrive() {
+    var kinds = standard();
+    return planner.survivedDrives(kinds.upload()) > 0
+        && planner.survivedDrives(kinds.longTerm()) > 0;
+  }
+
   private int azCount() {
     return map.domains().with(map.remainingDisks()).azs().size();
   }

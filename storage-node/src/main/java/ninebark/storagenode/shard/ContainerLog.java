@@ -16,6 +16,7 @@ import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
+import ninebark.storagenode.file.HugePages;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.file.Shortage;
 import org.slf4j.Logger;
@@ -76,7 +77,7 @@ final class ContainerLog {
   private final DeviceMonitor device;
   private final ShardIndex index;
   private final DiskMetrics metrics;
-  private final ByteBuffer headers = ByteBuffer.allocateDirect(HEADERS_BYTES);
+  private final ByteBuffer headers = HugePages.untouched(HEADERS_BYTES);
 
   private final ContainerTable containers;
   private volatile Optional<Container> open = Optional.empty();

@@ -6,6 +6,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +32,7 @@ import ninebark.storagenode.ShardMissingException;
 import ninebark.storagenode.ShardRange;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.trace.StepKind;
 import ninebark.storagenode.trace.Trace;
@@ -64,6 +66,7 @@ final class DiskReader {
   private final DiskMetrics metrics;
   private final ThreadPoolExecutor readers;
   private final Semaphore waiting;
+  private final CacheWindow window = new CacheWindow();
 
   /** One block, for checking a range that covers only a part of it. */
   private final ThreadLocal<ByteBuffer> block =
@@ -126,15 +129,25 @@ final class DiskReader {
   }
 
   /** See {@link ninebark.storagenode.ShardDisk#prefetch}. Does nothing if the queue is full. */
-  void prefetch(List<ShardRange> ranges) {
-    if (!waiting.tryAcquire()) {
+  void prefetch(List<ShardRange> ranges, DeviceClass deviceClass) {
+    // An SSD has no seeks to save, and would only read the gaps in addition.
+    boolean loads = deviceClass == DeviceClass.HDD;
+    // The gaps between short ranges often hold the objects of the next pack, so these stay cached.
+    boolean evicts = ranges.stream().anyMatch(DiskReader::isLong);
+    if (!(loads || evicts) || !waiting.tryAcquire()) {
       return;
     }
     try {
       readers.execute(
           () -> {
             try {
-              load(ranges);
+              var runs = runs(ranges);
+              if (loads) {
+                load(runs);
+              }
+              if (evicts) {
+                evict(window.advance(runs));
+              }
             } catch (IOException _) {
               // The reads that follow report the failure.
             } finally {
@@ -146,17 +159,19 @@ final class DiskReader {
     }
   }
 
+  private static boolean isLong(ShardRange range) {
+    return range.length() >= ReadAhead.LONG_SHARD_BYTES;
+  }
+
   /**
-   * Loads the headers and the blocks of these ranges, in the order of the log. A short range
+   * Returns the headers and the blocks of these ranges, in the order of the log. A short range
    * without a neighbour saves no seek, so it is left to its read, which waits for its turn. Long
-   * ranges are few, so a hint with only such ranges and headers is loaded completely, and keeps the
-   * drive busy while its caller computes.
+   * ranges are few, so they are always loaded, and keep the drive busy while the caller computes.
+   * So are single headers, unless the hint has short ranges.
    */
-  private void load(List<ShardRange> ranges) throws IOException {
+  private List<CacheWindow.Run> runs(List<ShardRange> ranges) throws IOException {
     int block = BlockChecksums.BLOCK_BYTES;
-    boolean loadsAll =
-        ranges.stream()
-            .allMatch(range -> range.length() == 0 || range.length() >= ReadAhead.LONG_SHARD_BYTES);
+    boolean loadsAll = ranges.stream().allMatch(range -> range.length() == 0 || isLong(range));
     var byContainer = new TreeMap<Integer, Set<ReadAhead>>();
     for (var range : ranges) {
       var found = index.find(range.key());
@@ -176,14 +191,33 @@ final class DiskReader {
             .addAll(wanted);
       }
     }
+    var runs = new ArrayList<CacheWindow.Run>();
     for (var container : byContainer.entrySet()) {
-      var file = log.file(container.getKey());
-      if (file.isPresent()) {
-        for (var run : ReadAhead.joined(container.getValue())) {
-          if (loadsAll || !container.getValue().contains(run)) {
-            file.get().readAhead(run.from(), run.to());
-          }
+      for (var run : ReadAhead.joined(container.getValue())) {
+        if (loadsAll
+            || run.to() - run.from() >= ReadAhead.LONG_SHARD_BYTES
+            || !container.getValue().contains(run)) {
+          runs.add(new CacheWindow.Run(container.getKey(), run));
         }
+      }
+    }
+    return runs;
+  }
+
+  private void load(List<CacheWindow.Run> runs) throws IOException {
+    for (var run : runs) {
+      var file = log.file(run.container());
+      if (file.isPresent()) {
+        file.get().readAhead(run.range().from(), run.range().to());
+      }
+    }
+  }
+
+  private void evict(List<CacheWindow.Run> runs) throws IOException {
+    for (var run : runs) {
+      var file = log.file(run.container());
+      if (file.isPresent()) {
+        file.get().evict(run.range().from(), run.range().to());
       }
     }
   }

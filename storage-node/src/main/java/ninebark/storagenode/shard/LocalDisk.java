@@ -125,7 +125,7 @@ final class LocalDisk implements AutoCloseable {
 
   private final DiskLocation location;
   private final Opener opener;
-  private final Supplier<List<Duration>> peerWriteTimes;
+  private final Supplier<List<ShardStore>> peers;
   private final Duration interval;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread maintainer;
@@ -149,25 +149,24 @@ final class LocalDisk implements AutoCloseable {
 
   private volatile UUID incarnation;
 
-  /** Used by the maintenance thread only, like the next three fields. */
+  /** Used by the maintenance thread only, like the next two fields. */
   private String lastFailure = "";
 
   private DiskState reportedState = DiskState.UP;
-  private long seenLiveBytes;
 
-  /** True while there may be space to free, which goes on even if the process rests. */
+  /** True if the last round has left space to free, which goes on even if the process rests. */
   private boolean hasWork;
 
   /**
    * @param store empty if the disk could not be opened for the reason in {@code offlineStatus}
-   * @param peerWriteTimes returns the write times of the other disks of this process
+   * @param peers returns the other disks of this process that are online
    */
   LocalDisk(
       DiskLocation location,
       Optional<ShardStore> store,
       DiskStatus offlineStatus,
       Opener opener,
-      Supplier<List<Duration>> peerWriteTimes,
+      Supplier<List<ShardStore>> peers,
       Duration interval,
       MeterRegistry registry) {
     this.location = location;
@@ -176,7 +175,7 @@ final class LocalDisk implements AutoCloseable {
     drive = store.map(ShardStore::drive).orElse(location.drive());
     incarnation = store.map(ShardStore::incarnation).orElse(location.incarnation());
     this.opener = opener;
-    this.peerWriteTimes = peerWriteTimes;
+    this.peers = peers;
     this.interval = interval;
     gauges = new DiskGauges(registry, location, this::status);
     maintainer =
@@ -275,8 +274,11 @@ final class LocalDisk implements AutoCloseable {
       reportedState = now;
       activity.noteDemand();
     }
-    if (now != DiskState.UP || !lastFailure.isEmpty() || hasWork) {
+    if (!now.isSound() || !lastFailure.isEmpty() || hasWork) {
       watch.dueIn(Duration.ZERO);
+    } else if (now == DiskState.FULL) {
+      // Nothing signals that another program has made room. The kernel answers from its memory.
+      watch.dueIn(Activity.SETTLING_TIME);
     }
   }
 
@@ -295,11 +297,7 @@ final class LocalDisk implements AutoCloseable {
       closeStore(open, DiskFault.CLOSING);
       return;
     }
-    if (open.liveBytes() != seenLiveBytes) {
-      seenLiveBytes = open.liveBytes();
-      hasWork = true;
-    }
-    if (open.maySleep() && activity.isResting() && !hasWork && open.state() == DiskState.UP) {
+    if (open.maySleep() && activity.isResting() && !hasWork && !open.needsMaintenance()) {
       return;
     }
     var absence = open.absence();
@@ -315,17 +313,38 @@ final class LocalDisk implements AutoCloseable {
     } else {
       open.setSlow(isSlow(open.fastestRecentWrite()));
       hasWork = open.maintain();
-      if (mayProbe || !open.state().isSound()) {
+      if ((mayProbe && !isProbedThroughPeer()) || !open.state().isSound()) {
         open.probeIfIdle();
       }
     }
+  }
+
+  /**
+   * At rest, the first folder of a file system is probed for all of them, because each sync flushes
+   * the whole drive. A fault that it finds wakes the process, and then all disks are probed.
+   */
+  private boolean isProbedThroughPeer() {
+    if (!activity.isResting() || drive.mountPoint().isEmpty()) {
+      return false;
+    }
+    var beside =
+        peers.get().stream()
+            .filter(peer -> peer.drive().mountPoint().equals(drive.mountPoint()))
+            .toList();
+    return beside.stream().allMatch(peer -> peer.state().isSound())
+        && beside.stream().anyMatch(peer -> peer.drive().folder().compareTo(drive.folder()) < 0);
   }
 
   private boolean isSlow(Duration write) {
     if (write.compareTo(DeviceMonitor.SLOW_WRITE) < 0) {
       return false;
     }
-    var others = peerWriteTimes.get().stream().sorted().toList();
+    var others =
+        peers.get().stream()
+            .map(ShardStore::fastestRecentWrite)
+            .filter(Duration::isPositive)
+            .sorted()
+            .toList();
     return others.isEmpty()
         ? write.compareTo(SLOW_WITHOUT_PEERS) >= 0
         : write.compareTo(others.get(others.size() / 2).multipliedBy(SLOW_FACTOR)) >= 0;

@@ -205,7 +205,7 @@ public final class LocalDisks implements Disks {
             store,
             offlineStatus,
             opener.openerOf(location),
-            () -> writeTimes(location.disk()),
+            () -> storesExcept(location.disk()),
             MAINTENANCE_INTERVAL,
             opener.registry);
     if (offlineStatus.fault().equals(Optional.of(DiskFault.REPLACED))) {
@@ -215,13 +215,10 @@ public final class LocalDisks implements Disks {
     disk.start(opener.activity);
   }
 
-  /** Returns the write times of all other disks that have been written to lately. */
-  private List<Duration> writeTimes(DiskId excluded) {
+  private List<ShardStore> storesExcept(DiskId excluded) {
     return disks.values().stream()
         .filter(disk -> !disk.location().disk().equals(excluded))
         .flatMap(disk -> disk.store().stream())
-        .map(ShardStore::fastestRecentWrite)
-        .filter(Duration::isPositive)
         .toList();
   }
 
@@ -630,7 +627,22 @@ public final class LocalDisks implements Disks {
               .count();
       return missing <= candidates.size()
           ? candidates.values().iterator().next()
-          : DiskFault.MISSING;
+          : faultOfFolder(location.drive());
+    }
+
+    /** Examines the disk's last folder, because a link to a dead drive is listed as no folder. */
+    private static DiskFault faultOfFolder(Drive drive) {
+      var folder = Path.of(drive.folder());
+      try {
+        if (!drive.folder().isEmpty()) {
+          var _ =
+              StalledDevices.call(
+                  folder, () -> new RealDiskFiles(folder).inode(IdentityFormat.FILE));
+        }
+        return DiskFault.MISSING;
+      } catch (IOException failure) {
+        return DeviceMonitor.fault(failure);
+      }
     }
   }
 

@@ -153,6 +153,10 @@ final class Reclaimer {
     return isInPass() || containers.totals().dueCount() > 0;
   }
 
+  boolean isRetryDue() {
+    return !toRetry.isEmpty() && nextRetry.left().isZero();
+  }
+
   /** Has all headers of a container read again soon. The caller holds the {@link #lock}. */
   void revisit(int number) {
     failed.add(number);

@@ -331,10 +331,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
 
   @Override
   public void prefetch(List<ShardRange> ranges) {
-    // An SSD has no seeks to save, and would only read the gaps in addition.
-    if (drive().deviceClass() == DeviceClass.HDD) {
-      reader.prefetch(ranges);
-    }
+    reader.prefetch(ranges, drive().deviceClass());
   }
 
   @Override
@@ -418,9 +415,12 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     return device.maySleep();
   }
 
-  /** Returns the bytes of the shards that are not erased, without asking the file system. */
-  long liveBytes() {
-    return log.containers().totals().liveBytes();
+  /** Returns true if {@link #maintain} has a reason to use the drive. */
+  boolean needsMaintenance() {
+    return !state().isSound()
+        || reclaimer.hasWork()
+        || reclaimer.isRetryDue()
+        || log.isSpaceStateStale();
   }
 
   private boolean isWritable() {

@@ -10,6 +10,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskTimeoutException;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.WriteBatch;
 
@@ -66,8 +67,7 @@ final class WriteQueue {
         lock.unlock();
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for the disk's queue");
+      throw Interruptibly.failure("interrupted while waiting for the disk's queue");
     }
   }
 

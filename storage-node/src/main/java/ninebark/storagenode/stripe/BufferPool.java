@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.file.HugePages;
 import ninebark.storagenode.trace.StepKind;
 import ninebark.storagenode.trace.Trace;
@@ -50,8 +51,7 @@ final class BufferPool {
       permits.acquire(1);
       Trace.current().add(StepKind.MEMORY, "stripe buffer", began);
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for memory");
+      throw Interruptibly.failure("interrupted while waiting for memory");
     }
     return take();
   }

@@ -1,7 +1,6 @@
 package ninebark.storagenode.stripe;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -12,6 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.trace.Trace;
@@ -213,8 +213,7 @@ final class ExtentReader implements StripeReader {
       return current.buffer.get();
     } catch (InterruptedException _) {
       releaseLater(current);
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while reading a stripe");
+      throw Interruptibly.failure("interrupted while reading a stripe");
     } catch (ExecutionException failure) {
       switch (failure.getCause()) {
         case IOException known -> throw known;

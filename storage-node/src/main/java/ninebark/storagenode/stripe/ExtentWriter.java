@@ -1,7 +1,6 @@
 package ninebark.storagenode.stripe;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -17,6 +16,7 @@ import ninebark.erasure.checksum.Crc;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.DegradedStripe;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.StoredForm;
 import ninebark.storagenode.StripeKind;
@@ -517,8 +517,7 @@ final class ExtentWriter implements StripeWriter {
           .forEach(degraded::add);
       inFlight.removeFirst();
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while writing a stripe");
+      throw Interruptibly.failure("interrupted while writing a stripe");
     }
   }
 

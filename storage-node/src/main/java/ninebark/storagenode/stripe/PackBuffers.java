@@ -12,6 +12,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.file.HugePages;
 import ninebark.storagenode.trace.StepKind;
@@ -206,8 +207,7 @@ final class PackBuffers implements AutoCloseable {
         leftNanos = released.awaitNanos(leftNanos);
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for memory");
+      throw Interruptibly.failure("interrupted while waiting for memory");
     }
     if (mayWait && leftNanos < MAX_WAIT.toNanos()) {
       Trace.current().add(StepKind.MEMORY, "pack buffer", began);

@@ -27,6 +27,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.RecoveryRecord;
@@ -152,8 +153,7 @@ final class PackStore implements Packs {
       return new DelegatedPack(store, this, nodes.orElseThrow(), blobs)
           .write(target, () -> writableGroups(target, target.freesSpace()).toList());
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while writing a pack");
+      throw Interruptibly.failure("interrupted while writing a pack");
     } finally {
       store.users.release();
     }
@@ -166,8 +166,7 @@ final class PackStore implements Packs {
       awaitGroup(target);
       return new PackWrite(target, Throttle.NONE).writeBodies(bodies);
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while writing a pack");
+      throw Interruptibly.failure("interrupted while writing a pack");
     } finally {
       store.users.release();
     }
@@ -229,12 +228,7 @@ final class PackStore implements Packs {
   private void read(Extent extent, int from, int byteCount, Consumer<ByteBuffer> into)
       throws IOException {
     var readers = byteCount <= shortReads.buffers.bufferBytes() ? shortReads : longReads;
-    try {
-      readers.turns.acquire();
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for memory");
-    }
+    Interruptibly.await(() -> readers.turns.acquire(), "interrupted while waiting for memory");
     try {
       for (int at = from; at < from + byteCount; ) {
         int length = (int) Math.min(from + byteCount - at, readers.buffers.bufferBytes());
@@ -563,8 +557,7 @@ final class PackStore implements Packs {
         }
         reads.finish();
       } catch (InterruptedException _) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException("interrupted while verifying a pack");
+        throw Interruptibly.failure("interrupted while verifying a pack");
       }
       long found = 0;
       for (int at = 0; at < pack.storedLength(); at += pack.shardBytes()) {

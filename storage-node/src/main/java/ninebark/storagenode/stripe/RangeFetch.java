@@ -1,7 +1,6 @@
 package ninebark.storagenode.stripe;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -11,9 +10,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import ninebark.erasure.ShardSet;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardRange;
@@ -110,8 +111,7 @@ final class RangeFetch {
       return buffer.get();
     } catch (InterruptedException _) {
       buffer.ifPresent(SharedBuffer::release);
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while reading a stripe");
+      throw Interruptibly.failure("interrupted while reading a stripe");
     } catch (IOException | RuntimeException failure) {
       buffer.ifPresent(SharedBuffer::release);
       throw failure;
@@ -171,7 +171,8 @@ final class RangeFetch {
                 .orElseThrow(
                     () ->
                         new UnreadableException(
-                            "a disk did not respond in time, and no memory is free to reconstruct its shard")));
+                            "a disk did not respond in time, and no memory is free to reconstruct its shard")),
+            () -> false);
         return true;
       }
       if (waiting.values().stream().allMatch(read -> store.disks.health.isSlow(read.disk))) {
@@ -179,7 +180,7 @@ final class RangeFetch {
         return false;
       }
       if (System.nanoTime() - hedgeAt >= 0) {
-        if (hedge()) {
+        if (hedge(() -> !results.isEmpty())) {
           return true;
         }
         // On a busy machine more shards than parity are slow at first, or no memory is free.
@@ -187,7 +188,7 @@ final class RangeFetch {
         hedgeAt = System.nanoTime() + hedgeDelay;
       }
     }
-    reconstructParts(failed, buffer.get().segment());
+    reconstructParts(failed, buffer.get().segment(), () -> false);
     return true;
   }
 
@@ -218,7 +219,7 @@ final class RangeFetch {
   }
 
   /** Reconstructs the parts of slow reads, if memory and hedging budget allow. */
-  private boolean hedge() throws InterruptedException {
+  private boolean hedge(BooleanSupplier isOvertaken) throws InterruptedException {
     if (waiting.size() > group.scheme().m()
         || !store.disks.health.mayHedge(waiting.size() * group.scheme().k())) {
       return false;
@@ -229,7 +230,7 @@ final class RangeFetch {
     }
     store.metrics.hedges.increment(waiting.size());
     try {
-      reconstructInto(spare.get());
+      reconstructInto(spare.get(), isOvertaken);
       return true;
     } catch (IOException _) {
       return false;
@@ -240,7 +241,8 @@ final class RangeFetch {
    * Completes the fetch in a spare buffer, without the pending reads. Releases the spare buffer if
    * this fails.
    */
-  private void reconstructInto(SharedBuffer spare) throws IOException, InterruptedException {
+  private void reconstructInto(SharedBuffer spare, BooleanSupplier isOvertaken)
+      throws IOException, InterruptedException {
     var first = buffer.orElseThrow();
     var unused = spare;
     try {
@@ -251,7 +253,7 @@ final class RangeFetch {
           MemorySegment.copy(first.segment(), part.at, spare.segment(), part.at, part.length);
         }
       }
-      reconstructParts(wanted, spare.segment());
+      reconstructParts(wanted, spare.segment(), isOvertaken);
       buffer = Optional.of(spare);
       unused = first;
     } finally {
@@ -263,10 +265,11 @@ final class RangeFetch {
     return ShardSet.of(some.stream().mapToInt(Part::shard).toArray());
   }
 
-  private void reconstructParts(List<Part> wanted, MemorySegment into)
+  private void reconstructParts(List<Part> wanted, MemorySegment into, BooleanSupplier isOvertaken)
       throws IOException, InterruptedException {
     var reconstruction =
-        new ShardReconstruction(store, extent, group, shardsOf(waiting.keySet()), shardsOf(wanted));
+        new ShardReconstruction(
+            store, extent, group, shardsOf(waiting.keySet()), shardsOf(wanted), isOvertaken);
     for (var part : wanted) {
       try {
         reconstruction.reconstruct(

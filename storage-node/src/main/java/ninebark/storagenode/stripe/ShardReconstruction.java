@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import ninebark.erasure.ShardSet;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.PlacementGroup;
@@ -35,17 +36,22 @@ final class ShardReconstruction {
   /** Shards that were slow or have failed once, and are read only if the others do not suffice. */
   private ShardSet doubtful;
 
+  /** True once a read has ended that this reconstruction was to replace. */
+  private final BooleanSupplier isOvertaken;
+
   ShardReconstruction(
       StripeStore store,
       Extent extent,
       PlacementGroup group,
       ShardSet excluded,
-      ShardSet doubtful) {
+      ShardSet doubtful,
+      BooleanSupplier isOvertaken) {
     this.store = store;
     this.extent = extent;
     this.group = group;
     this.excluded = excluded;
     this.doubtful = doubtful;
+    this.isOvertaken = isOvertaken;
     shape = StripeShape.of(group.scheme(), extent);
   }
 
@@ -128,11 +134,15 @@ final class ShardReconstruction {
       Optional<IOException> last = Optional.empty();
       while (present.size() < group.scheme().k()) {
         long waited = System.nanoTime() - began;
+        boolean isLate = waited >= hedgeDelay + store.config.internal().minLag().toNanos();
+        if (isLate && isOvertaken.getAsBoolean()) {
+          // The excluded shards may be the healthy ones, and the sources those that hang.
+          throw new IOException("a hedge was slower than the read that it was to replace");
+        }
         // A read of an outlier would keep the buffer for long, so it is a later hedge than the
         // others.
         startReads(healthy, waited >= hedgeDelay, buffer);
-        startReads(
-            lastResort, waited >= hedgeDelay + store.config.internal().minLag().toNanos(), buffer);
+        startReads(lastResort, isLate, buffer);
         var result = pending.isEmpty() ? null : results.poll(hedgeDelay, TimeUnit.NANOSECONDS);
         if (result != null) {
           note(result);

@@ -1,7 +1,6 @@
 package ninebark.storagenode.task;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Collection;
 import java.util.HashMap;
@@ -15,6 +14,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
@@ -50,12 +50,7 @@ record BudgetedDisk(Execution execution, ShardDisk disk) implements ShardDisk {
 
   @Override
   public void read(ShardKey key, int offset, MemorySegment into) throws IOException {
-    try {
-      execution.read(id(), key, offset, into);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the task was stopped");
-    }
+    Interruptibly.await(() -> execution.read(id(), key, offset, into), "the task was stopped");
   }
 
   @Override

@@ -1,7 +1,6 @@
 package ninebark.storagenode.task;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -17,6 +16,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.StripeCopy;
@@ -92,8 +92,7 @@ public final class NodePacks implements PackNodes {
         released.await();
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for a storage node");
+      throw Interruptibly.failure("interrupted while waiting for a storage node");
     } finally {
       lock.unlock();
     }
@@ -129,8 +128,7 @@ public final class NodePacks implements PackNodes {
       }
       requests.finish();
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while announcing a pack");
+      throw Interruptibly.failure("interrupted while announcing a pack");
     }
   }
 

@@ -1,7 +1,6 @@
 package ninebark.storagenode.task;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Map;
 import java.util.Optional;
@@ -14,6 +13,7 @@ import ninebark.erasure.Codecs;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.background.ParallelTasks;
@@ -142,8 +142,7 @@ public final class TaskRunner implements DiskTasks {
           };
       return task.resultType().cast(result);
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the task was stopped");
+      throw Interruptibly.failure("the task was stopped");
     }
   }
 }

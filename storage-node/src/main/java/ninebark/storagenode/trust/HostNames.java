@@ -2,7 +2,6 @@ package ninebark.storagenode.trust;
 
 import io.netty.util.NetUtil;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -11,6 +10,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import ninebark.storagenode.Interruptibly;
 
 /**
  * Resolves the host names of members.
@@ -43,8 +43,7 @@ public final class HostNames {
     } catch (TimeoutException _) {
       throw new UnknownHostException("the name server does not answer for " + host);
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while resolving " + host);
+      throw Interruptibly.failure("interrupted while resolving " + host);
     }
   }
 }

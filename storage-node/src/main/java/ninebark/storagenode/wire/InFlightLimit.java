@@ -5,6 +5,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskTimeoutException;
+import ninebark.storagenode.Interruptibly;
 
 /** Limits the bytes in flight to and from one node. Threads: safe for any number. */
 final class InFlightLimit {
@@ -35,8 +36,7 @@ final class InFlightLimit {
         lock.unlock();
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting to send");
+      throw Interruptibly.failure("interrupted while waiting to send");
     }
   }
 

@@ -2,7 +2,6 @@ package ninebark.storagenode.wire;
 
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -21,6 +20,7 @@ import java.util.function.Consumer;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskTimeoutException;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
@@ -214,8 +214,7 @@ final class NodeConnection implements FrameChannel.Endpoint {
         throw new DiskTimeoutException("timeout: too many requests to " + node + " are pending");
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting to send");
+      throw Interruptibly.failure("interrupted while waiting to send");
     }
   }
 

@@ -4,7 +4,6 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -19,6 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.background.Activity;
@@ -199,8 +199,7 @@ final class PeerConnections implements AutoCloseable {
           return client;
         }
       } catch (InterruptedException _) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException("interrupted while connecting to " + client.address());
+        throw Interruptibly.failure("interrupted while connecting to " + client.address());
       }
       throw new PeerUnreachableException(
           client.address() + " cannot be reached: " + client.lastFailure());

@@ -1,7 +1,6 @@
 package ninebark.storagenode.wire;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -13,6 +12,7 @@ import java.util.function.Consumer;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskTimeoutException;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.failure.Failures;
 
@@ -126,8 +126,7 @@ final class PendingCall implements FrameReader.Body, ShardAppend {
       return awaitReply(deadline);
     } catch (InterruptedException _) {
       finish();
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for " + node);
+      throw Interruptibly.failure("interrupted while waiting for " + node);
     } catch (DiskTimeoutException late) {
       finish();
       throw late;

@@ -266,6 +266,9 @@ public final class SimulatedFiles implements DiskFiles {
   /** The ranges that were read ahead, in any file. */
   public final Queue<ReadAhead> readAheads = new ConcurrentLinkedQueue<>();
 
+  /** The ranges that were evicted from the page cache, in any file. */
+  public final Queue<ReadAhead> evictions = new ConcurrentLinkedQueue<>();
+
   private volatile Drive drive = Drive.UNKNOWN;
 
   public void setDeviceClass(DeviceClass deviceClass) {
@@ -435,6 +438,11 @@ public final class SimulatedFiles implements DiskFiles {
     @Override
     public void readAhead(long from, long to) {
       readAheads.add(new ReadAhead((int) from, (int) to));
+    }
+
+    @Override
+    public void evict(long from, long to) {
+      evictions.add(new ReadAhead((int) from, (int) to));
     }
 
     @Override

@@ -64,6 +64,7 @@ class StorePlannerTest {
             seed % 2 == 0
                 ? "1 " + sizes(random, 3)
                 : String.join(" / ", "1 " + sizes(random, 1), sizes(random, 2), sizes(random, 2)));
+    store.storedBytes = seed % 4 == 3 ? PlannedStore.TB : 0;
     for (int step = 1; step <= 6; step++) {
       var before = store.toString();
       var survived = store.tolerance();
@@ -213,9 +214,9 @@ class StorePlannerTest {
         PlannedStore.planned(
             store.planner.drain(store.map, store.disksOf(0), GroupBytes.NONE, true)));
     var narrow = store.code();
-    assertThat(store.map.isWeakerThanChosen(narrow)).isFalse();
+    assertThat(store.map.isWeakerThanUploads(narrow, List.of(store.code()))).isFalse();
     store.finish(PlannedStore.planned(store.planner.cancelDrain(store.map, store.disksOf(0))));
-    assertThat(store.map.isWeakerThanChosen(narrow)).isTrue();
+    assertThat(store.map.isWeakerThanUploads(narrow, List.of(store.code()))).isTrue();
   }
 
   @ParameterizedTest
@@ -310,6 +311,43 @@ class StorePlannerTest {
     store.changeCodes(store.planner);
     assertThat(store.code()).hasToString("RS(4,3)");
     assertThat(store.planner.offer(store.map)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"8 8 8 8 / 8 8 8 8", "8 8 8 8 / 8 8 8 8 / 8 8 8 8"})
+  void further_machines_reencode_no_stored_data_but_lead_to_an_offer(String layout)
+      throws ConfigException {
+    var store = new PlannedStore(layout);
+    store.storedBytes = PlannedStore.TB;
+    var code = store.code();
+    for (int machine = 3; machine < 6; machine++) {
+      double bytes = store.filledBytes();
+      store.add(machine, "8 8 8 8");
+      assertThat(store.code()).isEqualTo(code);
+      assertThat(store.filledBytes()).isGreaterThan(1.1 * bytes);
+      assertThat(store.tolerance().azs().survived()).isPositive();
+      assertThat(store.planner.offer(store.map)).isPresent();
+    }
+  }
+
+  @Test
+  void further_drives_beside_a_shared_drive_reencode_no_stored_data() throws ConfigException {
+    var store = new PlannedStore("8 8 8 8 8 8");
+    store.storedBytes = PlannedStore.TB;
+    store.addFolders(0, "8");
+    store.add(0, "8 8 8");
+    assertThat(store.code()).hasToString("RS(3,3)");
+    assertThat(store.planner.offer(store.map)).isPresent();
+  }
+
+  @Test
+  void a_second_machine_brings_the_codes_that_survive_the_loss_of_a_machine()
+      throws ConfigException {
+    var store = new PlannedStore("8 8 8 8 8 8 8 8 / 8 8 8 8");
+    store.drain(store.disksOf(1));
+    store.storedBytes = PlannedStore.TB;
+    store.add(1, "8 8 8 8 8 8 8 8");
+    assertThat(store.tolerance().azs().survived()).isPositive();
   }
 
   @Test

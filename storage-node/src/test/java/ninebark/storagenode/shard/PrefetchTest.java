@@ -59,6 +59,45 @@ class PrefetchTest {
 
   @ParameterizedTest
   @EnumSource(DeviceClass.class)
+  void long_shards_beside_short_ones_are_loaded_and_later_leave_the_page_cache(
+      DeviceClass deviceClass) throws IOException {
+    var disk = new SimulatedDisk(1, ShardStoreConfig.DEFAULT);
+    int length = 1 << 20;
+    for (int number = 0; number < 4; number++) {
+      disk.put(number, length);
+    }
+    disk.files.setDeviceClass(deviceClass);
+    disk.loseIndexAndOpen();
+    disk.files.readAheads.clear();
+
+    int hintCount = (int) (CacheWindow.KEPT_BYTES / length) + 5;
+    for (int hint = 0; hint < hintCount; hint++) {
+      disk.store.prefetch(
+          List.of(
+              new ShardRange(SimulatedDisk.key(0), 0, length),
+              new ShardRange(SimulatedDisk.key(3), 0, SHARD_BYTES)));
+    }
+    disk.store.close();
+
+    assertThat(disk.files.readAheads).hasSize(deviceClass == DeviceClass.HDD ? hintCount : 0);
+    assertThat(disk.files.evictions).hasSize(5).allMatch(run -> run.to() - run.from() > length);
+  }
+
+  @Test
+  void the_latest_hints_stay_in_the_page_cache_however_long_they_are() {
+    var window = new CacheWindow();
+    var range = new ReadAhead(0, (int) CacheWindow.KEPT_BYTES);
+    assertThat(
+            IntStream.range(0, CacheWindow.KEPT_HINTS + 2)
+                .mapToObj(
+                    container -> window.advance(List.of(new CacheWindow.Run(container, range))))
+                .flatMap(List::stream)
+                .map(CacheWindow.Run::container))
+        .containsExactly(0, 1);
+  }
+
+  @ParameterizedTest
+  @EnumSource(DeviceClass.class)
   void a_hard_disk_loads_each_run_of_neighbouring_shards_with_one_seek(DeviceClass deviceClass)
       throws IOException {
     var disk = new SimulatedDisk(1, SimulatedDisk.CONFIG.withContainerBytes(8 << 20));

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
@@ -160,6 +161,55 @@ class TroubleTest {
         assertThat(cluster.metric("ninebark.stripes.hedged")).isPositive();
       } finally {
         release.countDown();
+      }
+    }
+  }
+
+  @Test
+  @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void a_hedge_that_meets_stalled_disks_gives_way_to_the_read_that_it_was_to_replace()
+      throws IOException {
+    var never = Duration.ofMinutes(5);
+    var lag = Duration.ofSeconds(2);
+    var times =
+        new StripeConfig.Internal(
+            4 << 20,
+            256 << 10,
+            512 << 10,
+            never,
+            never,
+            never,
+            lag,
+            Duration.ofMillis(20),
+            5,
+            lag,
+            never);
+    var config = new StripeConfig(80L << 20, 32L << 20, times);
+    try (var cluster = new TestCluster(folder, config, ShardStoreConfig.DEFAULT)) {
+      var bytes = TestCluster.random(1_500_000, 1);
+      var extents = cluster.put(bytes);
+      var disks = cluster.group(extents.getFirst()).disks();
+      var hedge = new CompletableFuture<Boolean>();
+      var release = new CompletableFuture<Boolean>();
+      cluster.wrapper =
+          disk ->
+              new Intercepted(disk) {
+                @Override
+                void beforeRead() {
+                  int shard = disks.indexOf(id());
+                  if (shard == 0) {
+                    hedge.join();
+                  } else if (shard >= TestCluster.RS62.k()) {
+                    hedge.complete(true);
+                    release.join();
+                  }
+                }
+              };
+      try {
+        assertThat(cluster.get(extents, 0, 100)).isEqualTo(Arrays.copyOf(bytes, 100));
+        assertThat(hedge).isDone();
+      } finally {
+        release.complete(true);
       }
     }
   }

@@ -2,7 +2,6 @@ package ninebark.deploy.admin.diagnose;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +21,7 @@ import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminEndpoint.Request;
 import ninebark.gateway.services.admin.AdminEndpoint.Response;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -88,8 +88,7 @@ public record DiagnoseEndpoints(
           seconds == 0 ? new byte[0] : FlightRecording.record(Duration.ofSeconds(seconds));
       return Response.json(new Bundle(texts(), Base64.getEncoder().encodeToString(profile)));
     } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the server is stopping");
+      throw Interruptibly.failure("the server is stopping");
     } finally {
       isBusy.set(false);
     }

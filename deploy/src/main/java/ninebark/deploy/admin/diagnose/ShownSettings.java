@@ -28,6 +28,8 @@ final class ShownSettings {
           "accounts.id",
           "accounts.displayName",
           "declare.users.*.policies",
+          "alerts.*.kind",
+          "alerts.*.authority",
           "audit.bucket",
           "keyService.protocol",
           "keyService.key",
@@ -55,6 +57,7 @@ final class ShownSettings {
   /** Settings with a URL, whose user, path and query may be secret. */
   private static final Pattern URLS =
       paths(
+          "alerts.*.url",
           "audit.webhook",
           "traces.endpoint",
           "keyService.endpoint",

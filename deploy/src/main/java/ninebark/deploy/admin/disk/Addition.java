@@ -48,7 +48,7 @@ public record Addition(ChangePreview preview, long movedBytes, Optional<String> 
       throws IOException, ConfigException {
     var planner = planning.planner();
     var stored = planning.stored();
-    var next = planner.plan(now, changed);
+    var next = planner.withoutConsent(now, changed, planner.plan(now, changed), stored);
     var preview = ChangePreview.of(planning, now, next, stored);
     var weights =
         next.remainingDisks().stream()

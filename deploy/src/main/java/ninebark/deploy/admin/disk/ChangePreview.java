@@ -7,6 +7,7 @@ import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.Planning;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.planner.GroupBytes;
+import ninebark.storagenode.planner.MissingTime;
 import ninebark.storagenode.planner.StoreShape;
 import ninebark.storagenode.units.Amounts;
 
@@ -26,21 +27,33 @@ public record ChangePreview(
    * @param usableBytes the objects that the empty store holds
    * @param codes a sentence on the codes and on what may fail
    * @param nines against failing drives, when they are full
+   * @param ninesWithParts the same if all data comes in short parts; empty if that is no less
    */
-  public record Side(long usableBytes, String codes, String nines) {
+  public record Side(
+      long usableBytes, String codes, String nines, Optional<String> ninesWithParts) {
     static Optional<Side> of(StoreShape shape, NinebarkConfig config) {
-      return ClusterPlan.Standard.of(shape)
-          .map(
-              store ->
-                  new Side(
-                      shape.usableBytes(),
-                      ClusterPlan.description(store, store.map().domains().isSingleServer()),
-                      PlannedDurability.ofFullDrives(store, config).nines().toString()));
+      return ClusterPlan.Standard.of(shape).map(store -> of(shape, store, config));
+    }
+
+    private static Side of(StoreShape shape, ClusterPlan.Standard store, NinebarkConfig config) {
+      double shardBytes = MissingTime.PART_BYTES / shape.standard().longTerm().scheme().k();
+      var nines = PlannedDurability.ofFullDrives(store, config).nines().toString();
+      var withParts = PlannedDurability.ofFullDrives(store, config, shardBytes).nines().toString();
+      return new Side(
+          shape.usableBytes(),
+          ClusterPlan.description(store, store.map().domains().isSingleServer()),
+          nines,
+          Optional.of(withParts).filter(lower -> !lower.equals(nines)));
     }
 
     String text(String label) {
-      return "%-8s%s of usable space, and %s nines with full drives.%n        %s%n"
-          .formatted(label, Amounts.bytes(usableBytes), nines, codes);
+      return "%-8s%s of usable space, and %s nines with full drives%s.%n        %s%n"
+          .formatted(
+              label,
+              Amounts.bytes(usableBytes),
+              nines,
+              ninesWithParts.map(" (%s with parts of 8 MiB)"::formatted).orElse(""),
+              codes);
     }
   }
 

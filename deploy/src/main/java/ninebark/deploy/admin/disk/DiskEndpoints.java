@@ -40,8 +40,9 @@ import tools.jackson.core.JacksonException;
 
 /**
  * The admin endpoints about disks: {@code GET /disks} lists them, {@code GET /disks/forecast}
- * estimates a drain or an addition, and the others are commands, which return the same as {@code
- * GET /disks}. The parameter {@code disk=} or {@code node=} selects the disks. Threads: safe.
+ * estimates a drain or an addition, {@code GET /disks/refusals} says which commands would be
+ * refused, and the others are commands, which return the same as {@code GET /disks}. The parameter
+ * {@code disk=} or {@code node=} selects the disks. Threads: safe.
  *
  * @param hasLocalDisks true if all disks are in this process
  * @param untilFailed returns the time until an offline disk counts as failed
@@ -63,6 +64,7 @@ public record DiskEndpoints(
     Path data) {
   public static final String LIST = "/disks";
   static final String FORECAST = "/disks/forecast";
+  static final String REFUSALS = "/disks/refusals";
   static final String ADD = "/disks/add";
   static final String DRAIN = "/disks/drain";
   public static final String CANCEL = "/disks/cancel";
@@ -94,6 +96,9 @@ public record DiskEndpoints(
                 request.parameter(DRIVES).isPresent()
                     ? forecastAddition(request)
                     : select(request, this::forecast)));
+    all.put(
+        REFUSALS,
+        AdminEndpoint.get(AdminAction.GET_STATUS, request -> select(request, this::refusals)));
     all.put(ADD, AdminEndpoint.post(AdminAction.MANAGE_DISKS, this::add));
     all.put(
         DRAIN,
@@ -170,6 +175,21 @@ public record DiskEndpoints(
         : command.run(ids);
   }
 
+  /** The reasons for which commands would be refused now. The console offers only the others. */
+  private record Refusals(
+      Optional<String> replace, Optional<String> fail, Optional<String> remove) {}
+
+  private Response refusals(List<DiskId> ids) throws IOException {
+    return Response.json(
+        new Refusals(
+            refusalToReplace(ids.getFirst()).map(Response::text),
+            refusalToFail(ids),
+            // The map comes first, so that a poll reads no disk that is in use.
+            Relocation.remove(map.get(), ids) instanceof Relocation.Result.Refused(var reason)
+                ? Optional.of(reason)
+                : refusalToRemove(ids)));
+  }
+
   private Response add(Request request) throws IOException {
     List<DiskLocation> found;
     try {
@@ -222,10 +242,21 @@ public record DiskEndpoints(
    * @param force true to give up the disks even if some stripes can be read only with them
    */
   private Response fail(List<DiskId> ids, boolean force) throws IOException {
-    var online = ids.stream().filter(id -> disks.status(id).state().isSound()).findFirst();
+    var refusal = refusalToFail(ids);
+    boolean isOverruled = force && soundDisk(ids).isEmpty();
+    return refusal.isPresent() && !isOverruled
+        ? Response.error(409, refusal.get())
+        : change(now -> FailedDisks.markFailed(now, ids));
+  }
+
+  private Optional<DiskId> soundDisk(List<DiskId> ids) {
+    return ids.stream().filter(id -> disks.status(id).state().isSound()).findFirst();
+  }
+
+  private Optional<String> refusalToFail(List<DiskId> ids) {
+    var online = soundDisk(ids);
     if (online.isPresent()) {
-      return Response.error(
-          409,
+      return Optional.of(
           "disk %1$s is online; to move its data away: 'ninebark disk drain %1$s'"
               .formatted(shortId(online.get())));
     }
@@ -234,24 +265,34 @@ public record DiskEndpoints(
             .filter(group -> ids.stream().anyMatch(group::uses))
             .filter(group -> ShardVerification.guaranteedRedundancy(group, this::isAbsent) < 0)
             .count();
-    return fatal > 0 && !force
-        ? Response.error(
-            409,
+    return fatal > 0
+        ? Optional.of(
             "objects in %d placement groups may be readable only with this disk: bring it back, or wait until others are restored; if it will never return, add --force"
                 .formatted(fatal))
-        : change(now -> FailedDisks.markFailed(now, ids));
+        : Optional.empty();
   }
 
   /** Releases a disk so that its drive can be replaced, if everything stays readable without it. */
   private Response replace(DiskId id) throws IOException {
+    var refusal = refusalToReplace(id);
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    disks.replace(id);
+    return list();
+  }
+
+  /** Returns a response with status 409 if the obstacle ends by itself, so that commands wait. */
+  private Optional<Response> refusalToReplace(DiskId id) throws IOException {
     var drive = map.get().location(id).orElseThrow().drive();
     if (!drive.folder().isEmpty() && data.toRealPath().startsWith(drive.folder())) {
-      return Response.error(
-          400,
-          ("%s also holds the index and the keys of this server. Stop the server, replace the"
-                  + " drive, and mount an empty file system there. Start the server, which restores"
-                  + " both from the other disks, and run this command again")
-              .formatted(drive));
+      return Optional.of(
+          Response.error(
+              400,
+              ("%s also holds the index and the keys of this server. Stop the server, replace the"
+                      + " drive, and mount an empty file system there. Start the server, which restores"
+                      + " both from the other disks, and then repeat this step")
+                  .formatted(drive)));
     }
     long weak =
         map.get().groups().stream()
@@ -262,17 +303,13 @@ public record DiskEndpoints(
                         < Math.min(1, group.scheme().m() - 1))
             .count();
     if (weak > 0 && !isAbsent(id)) {
-      return Response.error(
-          409,
-          "%d placement groups need this disk until missing shards on other disks are repaired"
-              .formatted(weak));
+      return Optional.of(
+          Response.error(
+              409,
+              "%d placement groups need this disk until missing shards on other disks are repaired"
+                  .formatted(weak)));
     }
-    var obstacle = obstacleToRelease.apply(id);
-    if (obstacle.isPresent()) {
-      return Response.error(409, obstacle.get());
-    }
-    disks.replace(id);
-    return list();
+    return obstacleToRelease.apply(id).map(reason -> Response.error(409, reason));
   }
 
   /** Returns true if a disk cannot be read, or has lost the data that the cluster map expects. */
@@ -286,32 +323,38 @@ public record DiskEndpoints(
 
   /** Removes disks from the cluster map. Refused while any data on them may be needed. */
   private Response remove(List<DiskId> ids) throws IOException {
-    long incomplete =
-        map.get().groups().stream().filter(group -> !group.missing().isEmpty()).count();
-    if (incomplete > 0 && ids.stream().anyMatch(this::isOffline)) {
-      return Response.error(
-          409,
-          "%d placement groups are being restored and may need the data of this disk, should it return; try again when 'ninebark status' reports no restoration"
-              .formatted(incomplete));
-    }
-    for (var id : ids) {
-      var online = disks.disk(id).filter(one -> one.state() != DiskState.OFFLINE);
-      if (online.isPresent() && !online.get().list(Optional.empty(), 1).isEmpty()) {
-        return Response.error(
-            409,
-            "disk %1$s still holds data: drain it with 'ninebark disk drain %1$s', or wait until deleted data is freed"
-                .formatted(shortId(id)));
-      }
-      var obstacle = obstacleToRelease.apply(id);
-      if (obstacle.isPresent()) {
-        return Response.error(409, obstacle.get());
-      }
+    var refusal = refusalToRemove(ids);
+    if (refusal.isPresent()) {
+      return Response.error(409, refusal.get());
     }
     var response = change(now -> Relocation.remove(now, ids));
     if (response.status() == 200) {
       afterRemoval.run(ids);
     }
     return response;
+  }
+
+  private Optional<String> refusalToRemove(List<DiskId> ids) throws IOException {
+    long incomplete =
+        map.get().groups().stream().filter(group -> !group.missing().isEmpty()).count();
+    if (incomplete > 0 && ids.stream().anyMatch(this::isOffline)) {
+      return Optional.of(
+          "%d placement groups are being restored and may need the data of this disk, should it return; try again when 'ninebark status' reports no restoration"
+              .formatted(incomplete));
+    }
+    for (var id : ids) {
+      var online = disks.disk(id).filter(one -> one.state() != DiskState.OFFLINE);
+      if (online.isPresent() && !online.get().list(Optional.empty(), 1).isEmpty()) {
+        return Optional.of(
+            "disk %1$s still holds data: drain it with 'ninebark disk drain %1$s', or wait until deleted data is freed"
+                .formatted(shortId(id)));
+      }
+      var obstacle = obstacleToRelease.apply(id);
+      if (obstacle.isPresent()) {
+        return obstacle;
+      }
+    }
+    return Optional.empty();
   }
 
   private Response forecastAddition(Request request) throws IOException {

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import ninebark.deploy.setup.text.NaturalOrder;
 import ninebark.deploy.setup.text.Table;
 import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskState;
@@ -106,7 +107,9 @@ public record DisksView(
         hasLocalDisks
             ? new Table("disk", "state", "data", "size", "folder and device")
             : new Table("disk", "node", "az", "state", "data", "size", "folder and device");
-    for (var disk : disks) {
+    var order =
+        NaturalOrder.<Disk>of(disk -> (hasLocalDisks ? "" : disk.node) + disk.drive.folder());
+    for (var disk : disks.stream().sorted(order).toList()) {
       var state = disk.failed ? "FAILED" : disk.state.description();
       var data = Amounts.bytes(disk.heldBytes);
       var size = disk.capacityBytes == 0 ? "-" : Amounts.bytes(disk.capacityBytes);

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import ninebark.deploy.admin.status.DurabilityStatus;
 import ninebark.deploy.admin.status.ShareReport;
@@ -53,6 +52,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   private final Index index;
   private final AllBuckets buckets;
   private final long stripeBytes;
+  private boolean hasChecked;
   private final BackgroundLoop loop =
       new BackgroundLoop(
           "durability monitor",
@@ -167,6 +167,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   private void findEarlierSchemes() {
     var map = snapshot().map();
     var unused = unusedSchemes(map);
+    var uploads = classes.uploadSchemes();
     try {
       if (unused.isEmpty()) {
         earlierSchemes = Set.of();
@@ -181,7 +182,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
                                 group ->
                                     total.blobBytes() > total.deletedBytes()
                                         || (total.stripeCount() > 0
-                                            && map.isWeakerThanChosen(group.scheme())))
+                                            && map.isWeakerThanUploads(group.scheme(), uploads)))
                             .stream())
                 .map(PlacementGroup::scheme)
                 .filter(unused::contains)
@@ -223,10 +224,14 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
       }
       var nines = one.nines();
       if (one.isBelowGoal() && belowGoal.add(one.name())) {
-        // Machines with one drive cannot reach the goal, and are no fault.
-        LOG.atLevel(now.map().activeDomains().dividesSingleDrives() ? Level.DEBUG : Level.WARN)
+        // Machines with one drive cannot reach the goal, and 'status' has a note on a store that
+        // begins below it.
+        LOG.atLevel(
+                !hasChecked || now.map().activeDomains().dividesSingleDrives()
+                    ? Level.DEBUG
+                    : Level.WARN)
             .log(
-                "storage class {}: found a durability of {} nines, expected at least {}; see 'ninebark"
+                "storage class {}: only {} nines are verified now, expected at least {}; see 'ninebark"
                     + " durability --live'",
                 one.name(),
                 nines,
@@ -235,6 +240,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
         LOG.info("storage class {} has its goal of durability again, {} nines", one.name(), nines);
       }
     }
+    hasChecked = true;
   }
 
   private List<LiveClaims.ClassClaim> recent() {
@@ -331,38 +337,6 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
         one.ninesWithAzLoss().orElse(inOneAz).value(),
         new GoalAdvice(now, one, config).textForAzLoss(),
         Optional.of(DriveNotes.of(now.map().activeDomains())));
-  }
-
-  /**
-   * Returns a function that describes the durability of a storage class in one sentence. All its
-   * sentences describe the state at the time of this call, so that they agree even while disks come
-   * online.
-   */
-  public UnaryOperator<String> sentences() {
-    var now = snapshot();
-    return storageClass -> sentence(now, storageClass);
-  }
-
-  private String sentence(LiveClaims.Snapshot now, String storageClass) {
-    var one = claim(now, storageClass);
-    if (now.map().activeDomains().drives().size() == 1) {
-      return "Durability: %s nines per object and year.".formatted(one.nines());
-    }
-    return "Durability: %s nines per object and year, %s with full drives%s."
-        .formatted(
-            one.nines(),
-            claim(now.whenFull(), storageClass).nines(),
-            new GoalAdvice(now, one, config)
-                .text()
-                .map(advice -> "; for more, " + advice)
-                .orElse(""));
-  }
-
-  private LiveClaims.ClassClaim claim(LiveClaims.Snapshot seen, String storageClass) {
-    return claims(seen).stream()
-        .filter(one -> one.name().equals(storageClass))
-        .findFirst()
-        .orElseThrow();
   }
 
   LiveView view() throws IOException {

@@ -54,15 +54,23 @@ public record PlannedDurability(
    */
   public static PlannedDurability ofFullDrives(
       ClusterPlan.Standard standard, NinebarkConfig config) {
+    return ofFullDrives(standard, config, MissingTime.FULL_SHARD_BYTES);
+  }
+
+  /** Returns the same for shards of this mean length. */
+  public static PlannedDurability ofFullDrives(
+      ClusterPlan.Standard standard, NinebarkConfig config, double shardBytes) {
     var tree = standard.map().domains();
     var largest =
         Collections.max(
             tree.drives(), Comparator.comparingLong(FailureDomains.PhysicalDrive::capacityBytes));
     var kind = largest.folders().getFirst().drive().deviceClass();
+    double rate =
+        MissingTime.assumedBytesPerSecond(kind) * MissingTime.shareOfRate(kind, shardBytes);
     return of(
         standard,
         config,
-        new Drives(kind, largest.capacityBytes(), 0, MissingTime.assumedBytesPerSecond(kind)),
+        new Drives(kind, largest.capacityBytes(), 0, rate),
         !tree.isSingleServer());
   }
 

@@ -85,8 +85,11 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured, do
    */
   private static final double HDD_SECONDS_PER_SHARD = 0.008;
 
-  /** The bytes that a core of 2 GHz reads, verifies and decodes in a second. */
-  private static final double SOURCE_BYTES_PER_CORE_SECOND = 700e6;
+  /**
+   * The bytes that a core of 2 GHz reads, verifies and decodes in a second, with all other work of
+   * the server. {@code bench drives} measures the CPU time from which this follows.
+   */
+  private static final double SOURCE_BYTES_PER_CORE_SECOND = 400e6;
 
   /** Packs are rarely quite full, so a rate above this share needs no explanation. */
   private static final double NOTABLE_SHARE = 0.87;

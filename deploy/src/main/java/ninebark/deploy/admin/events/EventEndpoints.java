@@ -1,7 +1,6 @@
 package ninebark.deploy.admin.events;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -28,6 +27,7 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 import tools.jackson.core.JacksonException;
 
@@ -83,8 +83,7 @@ public record EventEndpoints(
     try {
       return action.run(request);
     } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the server is stopping");
+      throw Interruptibly.failure("the server is stopping");
     } catch (IOException | IllegalArgumentException failed) {
       return Response.error(409, Failures.describe(failed));
     }

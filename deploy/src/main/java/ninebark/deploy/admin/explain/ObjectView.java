@@ -1,6 +1,7 @@
 package ninebark.deploy.admin.explain;
 
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,6 +72,21 @@ record ObjectView(
       long shardBytes,
       int remainingRedundancy,
       List<Shard> shards) {
+    private Stripe plus(Stripe blob) {
+      long sum = bytes + blob.bytes;
+      int stored =
+          compressedBytes.orElse((int) bytes) + blob.compressedBytes.orElse((int) blob.bytes);
+      return new Stripe(
+          stripe,
+          group,
+          scheme,
+          sum,
+          Optional.of(stored).filter(_ -> stored < sum),
+          shardBytes,
+          remainingRedundancy,
+          shards);
+    }
+
     /** Returns the holders of the shards that exist, or may exist on offline disks. */
     private FewestFailures.Holders holders(Function<Shard, String> holder) {
       int offline = (int) shards.stream().filter(one -> one.state == State.OFFLINE).count();
@@ -133,14 +149,21 @@ record ObjectView(
                 text.append(
                     "but disks share physical drives, of which %d may fail now%n"
                         .formatted(count)));
-    stripes.stream().limit(MAX_PRINTED_STRIPES).forEach(one -> text.append(text(one)));
-    if (stripeCount > MAX_PRINTED_STRIPES) {
+    var distinct = distinctStripes();
+    distinct.stream().limit(MAX_PRINTED_STRIPES).forEach(one -> text.append(text(one)));
+    if (distinct.size() > MAX_PRINTED_STRIPES) {
       text.append(
-          "%n(%s more; --json shows the first %d)%n"
-              .formatted(
-                  Amounts.count(stripeCount - MAX_PRINTED_STRIPES, "stripe"), stripes.size()));
+          "%n(%s more, which --json shows)%n"
+              .formatted(Amounts.count(distinct.size() - MAX_PRINTED_STRIPES, "stripe")));
     }
     return text.toString();
+  }
+
+  /** Returns each pack once, with the sum of the object's blobs in it. */
+  private List<Stripe> distinctStripes() {
+    var byId = new LinkedHashMap<String, Stripe>();
+    stripes.forEach(one -> byId.merge(one.stripe, one, Stripe::plus));
+    return List.copyOf(byId.values());
   }
 
   private String redundancy(LostWith failures) {
@@ -151,7 +174,7 @@ record ObjectView(
     var state =
         "%s: %s%n"
             .formatted(
-                Amounts.count(stripeCount, "stripe"),
+                Amounts.count(distinctStripes().size(), "stripe"),
                 now < 0
                     ? "CANNOT BE READ until offline disks are back"
                     : "readable, and " + Amounts.count(now, "more disk") + " may fail now");

@@ -36,9 +36,6 @@ import ninebark.storagenode.planner.RebuildRate;
 public final class Plan {
   static final double DAY_SECONDS = 86_400;
 
-  /** The length of the parts in which the AWS CLI uploads. Each has a pack of its own. */
-  static final double PART_BYTES = 8 << 20;
-
   /** The part of a drive that no rebuild can fill, because of its reserves and its shard index. */
   private static final double RESERVED_SHARE = 0.005;
 
@@ -227,7 +224,8 @@ public final class Plan {
   /** Returns the number of packs or parts, and of other stripes. Each can be lost by itself. */
   long stripeCount() {
     return (long)
-        Math.ceil(Math.max(packCount(), space.dataBytes() / PART_BYTES) + unpackedCount());
+        Math.ceil(
+            Math.max(packCount(), space.dataBytes() / MissingTime.PART_BYTES) + unpackedCount());
   }
 
   public WorkCosts costs() {
@@ -594,7 +592,7 @@ public final class Plan {
   /** Returns the durability if all data comes in parts, whose short shards slow a rebuild. */
   PlannedDurability durabilityOfParts() {
     double share =
-        MissingTime.shareOfRate(store.deviceClass(), PART_BYTES / costs.longTerm().k())
+        MissingTime.shareOfRate(store.deviceClass(), MissingTime.PART_BYTES / costs.longTerm().k())
             / MissingTime.shareOfRate(store.deviceClass(), costs.shardBytes());
     return durability(Math.max(1, Math.min(1, share) * rebuildBytesPerSecond()));
   }

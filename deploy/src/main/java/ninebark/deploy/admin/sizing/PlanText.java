@@ -11,6 +11,7 @@ import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.text.Table;
 import ninebark.metadata.Content;
 import ninebark.storagenode.ShortBody;
+import ninebark.storagenode.planner.MissingTime;
 import ninebark.storagenode.units.Amounts;
 
 /** The text of a {@link Plan}. Sizes are decimal, as those of drives are; only memory is binary. */
@@ -222,7 +223,7 @@ public record PlanText(Plan plan) {
       warnings.add(
           "The durability is below its goal of %s nines. More or smaller drives raise it, and --parity accepts it."
               .formatted(digits(durability.goal())));
-    } else if (plan.costs().objectBytes() > Plan.PART_BYTES
+    } else if (plan.costs().objectBytes() > MissingTime.PART_BYTES
         && plan.durabilityOfParts().nines().value() < durability.goal()
         && !plan.hasConfiguredScheme()) {
       warnings.add(

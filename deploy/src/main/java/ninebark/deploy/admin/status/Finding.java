@@ -5,18 +5,26 @@ import java.util.Comparator;
 
 /**
  * A condition that an operator should know, and the next step. Neither sentence has a full stop.
+ *
+ * @param kind the name of its {@link FindingText}
+ * @param subject the first variable part of the text, such as the disk or machine that has failed
  */
-public record Finding(Level level, String what, String remedy) {
-  /** Severity, in ascending order. Metrics export the ordinal. */
+public record Finding(Level level, String what, String remedy, String kind, String subject) {
+  /**
+   * Severity, in ascending order. Metrics export the ordinal.
+   *
+   * <p>An alarm needs evidence, just as a promise needs proof. What the store can neither show nor
+   * rule out is therefore a warning, and lowers what may fail, but it is never critical.
+   */
   public enum Level {
     OK,
-    /** Everything works, but with less redundancy or capacity than configured. */
+    /** Clients are served, but something needs attention, or is not verified yet. */
     WARNING,
-    /** Something does not work, or the next failure may lose data. */
+    /** Something does not work now, or known losses have used up the redundancy of some data. */
     CRITICAL
   }
 
-  static Level worst(Collection<Finding> findings) {
+  public static Level worst(Collection<Finding> findings) {
     return findings.stream().map(Finding::level).max(Comparator.naturalOrder()).orElse(Level.OK);
   }
 }

@@ -10,11 +10,23 @@ import ninebark.storagenode.DiskFault;
  * The texts of all findings: what was found, and the next step. Words in braces are examples of
  * what is filled in. {@code deploy/docs/operations/FIRST-AID.md} is generated from these texts.
  */
-enum FindingText {
+public enum FindingText {
+  START_FAILS(
+      Level.CRITICAL,
+      "the server on {nas-2} does not start: {its index is lost}",
+      "read its log, which names the next step; a member also needs a majority of the other machines"),
   INDEX_OFFLINE(
       Level.CRITICAL,
       "the index does not respond: {no leader}",
       "start the index replicas that are offline: a majority must run"),
+  INDEX_UNWRITABLE(
+      Level.CRITICAL,
+      "this server cannot write to the index",
+      "check its log and the drive with its data folder; in a cluster, a majority of the machines must run"),
+  STATUS_UNKNOWN(
+      Level.WARNING,
+      "this server cannot determine the state of the store, so it cannot report faults",
+      "check its log and its drives, run 'ninebark diagnose', and restart it"),
   PARTITION_DOWN(
       Level.CRITICAL,
       "partition {1} of the index is down: it has no leader among {index-1, index-2, index-3}",
@@ -127,6 +139,10 @@ enum FindingText {
       "bring back the offline disks, or delete objects if disks are full"),
   REQUESTS_FAIL(
       Level.CRITICAL,
+      "requests keep failing; {7 requests} failed in the last two minutes, the last one because: {the disk is full}",
+      "see the log of this gateway"),
+  REQUESTS_FAILED(
+      Level.WARNING,
       "{7 requests} failed in the last two minutes, the last one because: {the disk is full}",
       "see the log of this gateway"),
   LESS_REDUNDANCY(
@@ -137,6 +153,14 @@ enum FindingText {
       Level.WARNING,
       "some objects in {STANDARD} may lack {1 shard} now",
       "{wait: missing shards are repaired automatically, or return with their disks}"),
+  REDUNDANCY_UNVERIFIED(
+      Level.WARNING,
+      "some objects may lack shards, so fewer drives may fail until they are verified",
+      "{wait: missing shards are repaired automatically, or return with their disks}"),
+  AZ_UNVERIFIED(
+      Level.WARNING,
+      "it is not verified yet that all objects survive the failure of {az-2}",
+      "stop no machine there until this warning is gone; waiting is enough, unless another finding asks for more"),
   AZ_NEEDED(
       Level.WARNING,
       "if {az-2} fails now, some objects become unreadable",
@@ -483,6 +507,14 @@ enum FindingText {
       "{the access log of bucket photos cannot be stored in bucket logs: Access Denied}{}",
       "correct the policy of the target bucket; if log lines are being dropped, limit the request"
           + " rate of the account"),
+  ALERTS_FAIL(
+      Level.WARNING,
+      "alerts do not reach the receiver {phone}: {connection refused}",
+      "repair the receiver, or correct it with 'ninebark alerts add'; the delivery is retried automatically"),
+  UNWATCHED(
+      Level.OK,
+      "nobody is told when a drive fails, so the nines assume an owner who looks every day",
+      "ninebark alerts add --help"),
   MIGRATING(
       Level.OK,
       "the migration of {a bucket} from another store is not finished: {photos}",
@@ -504,12 +536,17 @@ enum FindingText {
    * Returns the finding with these values for the words in braces, first those of what was found,
    * then those of the remedy.
    */
-  Finding with(Object... values) {
+  public Finding with(Object... values) {
     long holes = HOLE.matcher(what).results().count();
     if (values.length != holes + HOLE.matcher(remedy).results().count()) {
       throw new IllegalArgumentException(this + ": found " + values.length + " values");
     }
-    return new Finding(level, fill(what, values, 0), fill(remedy, values, (int) holes));
+    return new Finding(
+        level,
+        fill(what, values, 0),
+        fill(remedy, values, (int) holes),
+        name(),
+        holes == 0 ? "" : values[0].toString());
   }
 
   private static String fill(String text, Object[] values, int from) {
@@ -525,7 +562,11 @@ enum FindingText {
   /** Returns the finding with its example values. */
   Finding example() {
     return new Finding(
-        level, HOLE.matcher(what).replaceAll("$1"), HOLE.matcher(remedy).replaceAll("$1"));
+        level,
+        HOLE.matcher(what).replaceAll("$1"),
+        HOLE.matcher(remedy).replaceAll("$1"),
+        name(),
+        "");
   }
 
   /**

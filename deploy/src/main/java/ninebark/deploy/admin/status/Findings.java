@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.remote.replication.SiteStatus;
@@ -83,6 +84,7 @@ final class Findings {
   static List<Finding> of(StatusSnapshot snapshot, Map<StripeKind, GroupTolerance> kinds) {
     var all = new Findings(snapshot, kinds);
     // Causes stand before their consequences; the sort keeps that order within a level.
+    all.found.addAll(snapshot.links().findings());
     all.index();
     all.found.addAll(all.nodes.outages());
     snapshot.map().disks().stream().filter(disk -> !all.nodes.isDown(disk)).forEach(all::disk);
@@ -112,7 +114,7 @@ final class Findings {
     all.backlogs();
     all.workers();
     all.found.sort(Comparator.comparing(Finding::level).reversed());
-    return List.copyOf(all.found);
+    return all.found.stream().distinct().toList();
   }
 
   private void report(FindingText text, Object... values) {
@@ -250,7 +252,9 @@ final class Findings {
           }
         }
         for (var one : reported.all()) {
-          boolean isMachineReported = snapshot.nodesOffline().containsKey(one.name());
+          boolean isMachineReported =
+              snapshot.nodesOffline().containsKey(one.name())
+                  || snapshot.links().explainsSilenceOf(one.name());
           if (!one.isOnline() && !isMachineReported) {
             report(
                 FindingText.INDEX_REPLICA_OFFLINE,
@@ -404,7 +408,7 @@ final class Findings {
         .ifPresent(
             failed ->
                 report(
-                    FindingText.REQUESTS_FAIL,
+                    failed.isLasting() ? FindingText.REQUESTS_FAIL : FindingText.REQUESTS_FAILED,
                     Amounts.count(failed.count(), "request"),
                     failed.cause()));
     trouble.auditFailure().ifPresent(reason -> report(FindingText.AUDIT_FAILS, reason));
@@ -555,23 +559,29 @@ final class Findings {
             .filter(one -> one.usedRatio() > ALMOST_FULL_QUOTA)
             .sorted(Comparator.comparingDouble(QuotaUse::usedRatio).reversed())
             .toList();
-    if (!full.isEmpty()) {
+    // Each has a finding of its own, so that a quota that stays full hides no other from the
+    // alerts.
+    int shownCount = Math.min(full.size(), SHOWN_BUCKETS);
+    for (int at = 0; at < shownCount; at++) {
+      int otherCount = at == shownCount - 1 ? full.size() - shownCount : 0;
       report(
           FindingText.QUOTA_ALMOST_FULL,
-          full.getFirst().label(),
-          Amounts.percent(full.getFirst().usedRatio()),
-          full.size() == 1
+          full.get(at).label(),
+          Amounts.percent(full.get(at).usedRatio()),
+          otherCount == 0
               ? ""
               : "; %s more than 90 %% full"
-                  .formatted(Amounts.count(full.size() - 1, "other quota is", "other quotas are")));
+                  .formatted(Amounts.count(otherCount, "other quota is", "other quotas are")));
     }
   }
 
   private void redundancy(GroupTolerance one) {
     var classes = names(one.kind());
-    if (one.remainingRedundancy() < 0) {
+    int left = snapshot.dataFolders().remainingRedundancy(one);
+    int usual = snapshot.dataFolders().usualRedundancy(one);
+    if (one.evidentRedundancy() < 0) {
       report(FindingText.OBJECTS_UNREADABLE, classes);
-    } else if (one.remainingRedundancy() == 0) {
+    } else if (one.evidentRedundancy() == 0) {
       report(
           FindingText.NO_REDUNDANCY,
           classes,
@@ -579,27 +589,39 @@ final class Findings {
               .orElse("bring back the offline disks; missing shards are being repaired"));
     } else if (one.completeCount() < one.groupCount()
         && !(snapshot.hasLocalDisks() && isDiskReported())) {
-      int left = snapshot.dataFolders().remainingRedundancy(one);
       int missing = one.kind().scheme().m() - one.remainingRedundancy();
       var remedy =
           withoutRepair()
               .orElse(
                   "wait: missing shards are repaired automatically, or return with their disks");
-      int usual = snapshot.dataFolders().usualRedundancy(one);
-      if (left < usual) {
+      if (one.remainingRedundancy() < one.evidentRedundancy()) {
+        report(FindingText.REDUNDANCY_UNVERIFIED, remedy);
+      } else if (left < usual) {
         report(FindingText.LESS_REDUNDANCY, classes, left, usual, remedy);
       } else {
         report(FindingText.FEWER_SHARDS, classes, Amounts.count(missing, "shard"), remedy);
       }
+    } else if (one.remainingDrives() < usual && hasHandoffDisks(one) && !isDiskReported()) {
+      // No shard is missing, but a handoff disk may hold a second shard of the same stripe.
+      var remedy = "wait: shards that were written during an outage are moving back to their disks";
+      report(FindingText.LESS_REDUNDANCY, classes, left, usual, remedy);
     }
     if (!one.acceptsWrites()) {
       report(FindingText.UPLOADS_FAIL, classes, one.kind().scheme().k() + 1);
     }
   }
 
+  private boolean hasHandoffDisks(GroupTolerance one) {
+    return snapshot.map().groups(one.kind()).stream()
+        .anyMatch(group -> !group.handoffDisks().isEmpty());
+  }
+
   /** Returns the next step if missing shards are not repaired by themselves. */
   private Optional<String> withoutRepair() {
     var map = snapshot.map();
+    if (isOnlyLinkBroken()) {
+      return Optional.of("repair the broken link");
+    }
     var lostAzs = FailedDisks.lostAzs(map);
     if (!snapshot.hasLocalDisks()
         && map.disks().stream()
@@ -617,6 +639,11 @@ final class Findings {
             + ": their data is not repaired elsewhere");
   }
 
+  private boolean isOnlyLinkBroken() {
+    return !snapshot.links().broken().isEmpty()
+        && snapshot.map().disks().stream().noneMatch(place -> snapshot.isLost(place.disk()));
+  }
+
   private String names(StripeKind kind) {
     var names =
         snapshot.classes().stream()
@@ -632,20 +659,26 @@ final class Findings {
 
   /** Reports AZs that a storage class must survive by its configuration, and does not now. */
   private void azFailures() {
-    var fatal = neededAzs(snapshot, kinds);
+    var needed = neededAzs(snapshot, kinds, failure -> !failure.isReadable());
+    var fatal = neededAzs(snapshot, kinds, GroupTolerance.AzFailure::isFatal);
     if (!fatal.isEmpty()) {
       report(FindingText.AZ_NEEDED, String.join(" or ", fatal), remedyForNeededAz());
+    } else if (!needed.isEmpty()) {
+      report(FindingText.AZ_UNVERIFIED, String.join(" or ", needed));
     }
   }
 
-  /** Returns the AZs whose loss would make objects unreadable that should survive an AZ. */
-  static Set<String> neededAzs(StatusSnapshot snapshot, Map<StripeKind, GroupTolerance> kinds) {
+  /** Returns the AZs whose loss would have an effect on objects that should survive an AZ. */
+  static Set<String> neededAzs(
+      StatusSnapshot snapshot,
+      Map<StripeKind, GroupTolerance> kinds,
+      Predicate<GroupTolerance.AzFailure> hasEffect) {
     var fatal = new TreeSet<String>();
     for (var one : snapshot.classes()) {
       if (one.survivedAzCount() > 0 && one.refusal().isEmpty()) {
         one.kinds().stream()
             .flatMap(kind -> kinds.get(kind).azs().stream())
-            .filter(failure -> !failure.isReadable())
+            .filter(hasEffect)
             .forEach(failure -> fatal.add(failure.az()));
       }
     }
@@ -683,7 +716,7 @@ final class Findings {
     if (open > 0 && !isReported) {
       report(FindingText.SHARDS_MISSING, Amounts.count(open, "stripe misses", "stripes miss"));
     }
-    if (nodes.isAzDown()) {
+    if (nodes.isAzDown() || isOnlyLinkBroken()) {
       // Its own finding says what to do.
       return;
     }
@@ -693,21 +726,30 @@ final class Findings {
           snapshot.hasLocalDisks()
               ? "their mounts and cables; if they will not return, run 'ninebark disk fail'"
               : "the network and power; if nodes will not return, run 'ninebark node fail'");
-    } else if (snapshot.work().repair().networkEvent() && !snapshot.hasLocalDisks()) {
+    } else if (snapshot.work().repair().networkEvent()
+        && !snapshot.hasLocalDisks()
+        && snapshot.map().disks().stream().anyMatch(place -> !snapshot.isReadable(place.disk()))) {
       report(FindingText.REPAIR_SUSPENDED);
     }
   }
 
   private void durability() {
+    var uploads =
+        snapshot.classes().stream()
+            .filter(one -> one.refusal().isEmpty())
+            .map(one -> one.kind().scheme())
+            .toList();
     snapshot
         .earlierKindsWithData()
         .map(StripeKind::scheme)
-        .filter(snapshot.map()::isWeakerThanChosen)
+        .filter(scheme -> snapshot.map().isWeakerThanUploads(scheme, uploads))
         .forEach(scheme -> report(FindingText.WEAKER_CODE_IN_USE, scheme));
     snapshot
         .trouble()
         .durability()
         .offer()
+        // Re-encoding would wait for an AZ that is offline.
+        .filter(_ -> !nodes.isAzDown())
         .ifPresent(text -> report(FindingText.OTHER_CODES, text));
     for (var one : snapshot.trouble().durability().belowGoal()) {
       report(FindingText.BELOW_GOAL, one.classes(), one.nines(), one.goal(), one.advice());

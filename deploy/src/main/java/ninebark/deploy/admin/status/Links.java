@@ -3,7 +3,6 @@ package ninebark.deploy.admin.status;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.text.Table;
@@ -16,6 +15,9 @@ public record Links(List<Link> all) {
 
   /** The longest time for which the report of another machine is reused. */
   public static final Duration MAX_AGE = Duration.ofSeconds(4);
+
+  /** The most machines at either end of the links. Beyond that, one machine represents each AZ. */
+  public static final int MAX_MACHINES = 9;
 
   /** After this time, all reports agree about a machine that has started or stopped. */
   private static final Duration SETTLED = MAX_AGE.multipliedBy(2);
@@ -40,15 +42,34 @@ public record Links(List<Link> all) {
     all = List.copyOf(all);
   }
 
-  /** Returns a finding for each pair of machines that lacks a connection although both run. */
+  /** Returns true if some machine has a connection to a node. */
+  public boolean reaches(String node) {
+    return all.stream().anyMatch(link -> link.isUp() && link.to.equals(node));
+  }
+
+  boolean areAllUp() {
+    return all.stream().allMatch(Link::isUp);
+  }
+
+  /** Returns true if a machine runs, and a broken link is reported instead of its silence. */
+  boolean explainsSilenceOf(String machine) {
+    return reaches(machine) && broken().stream().anyMatch(pair -> pair.contains(machine));
+  }
+
   List<Finding> findings() {
+    return broken().stream()
+        .map(pair -> FindingText.LINK_DOWN.with(pair.getFirst(), pair.getLast()))
+        .toList();
+  }
+
+  /** Returns the pairs of machines that lack a connection although both run. */
+  List<List<String>> broken() {
     var settled = all.stream().filter(link -> link.ageSeconds >= SETTLED.toSeconds()).toList();
     var reached = settled.stream().filter(Link::isUp).map(Link::to).collect(Collectors.toSet());
     return settled.stream()
         .filter(link -> !link.isUp() && reached.contains(link.to))
-        .map(link -> new TreeSet<>(List.of(link.from, link.to)))
+        .map(link -> Stream.of(link.from, link.to).sorted().toList())
         .distinct()
-        .map(pair -> FindingText.LINK_DOWN.with(pair.first(), pair.last()))
         .toList();
   }
 

@@ -75,7 +75,7 @@ public record MemberStatus(
   /**
    * Returns the findings that say if a machine may fail, or what is missing for that.
    *
-   * @param isLossReported true if another finding says that objects would become unreadable
+   * @param isLossReported true if another finding says that objects might become unreadable
    */
   List<Finding> findings(
       StatusSnapshot snapshot, List<StatusEvaluation.Az> azs, boolean isLossReported) {
@@ -100,8 +100,10 @@ public record MemberStatus(
     } else if (mayFail && gatewayAzs.size() == 1) {
       found.add(FindingText.GATEWAYS_IN_ONE_AZ.with(gatewayAzs.iterator().next()));
     } else if (mayFail) {
-      // A gap and an offline gateway have warnings of their own.
-      if (snapshot.dataFolders().gaps().isEmpty() && peers.offlineGateways.isEmpty()) {
+      // A gap, an offline gateway and a broken link have warnings of their own.
+      if (snapshot.dataFolders().gaps().isEmpty()
+          && peers.offlineGateways.isEmpty()
+          && snapshot.links().broken().isEmpty()) {
         found.add(FindingText.ANY_MACHINE_MAY_FAIL.with());
       }
     } else if (!isLossReported) {

@@ -43,7 +43,8 @@ record NodeFindings(StatusSnapshot snapshot) {
         .forEach(
             (az, disks) -> {
               var down = by(DiskLocation::node, disks.stream().filter(this::isDown).toList());
-              boolean isWholeAz = disks.stream().allMatch(this::isDown);
+              boolean hasRunningNode = down.keySet().removeIf(snapshot.links()::explainsSilenceOf);
+              boolean isWholeAz = !hasRunningNode && disks.stream().allMatch(this::isDown);
               if (down.keySet().stream().anyMatch(this::isRemoved)) {
                 down.forEach((node, ofNode) -> found.add(node(node, ofNode)));
               } else if (isWholeAz

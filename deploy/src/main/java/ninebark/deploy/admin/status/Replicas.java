@@ -100,8 +100,18 @@ sealed interface Replicas {
       return all.stream().filter(Replica::isOnline).count() - 1 <= all.size() / 2;
     }
 
-    /** Returns true if the replicas in the other AZs form a majority. */
-    boolean keepMajorityWithout(String az) {
+    /**
+     * Returns true if the other AZs have a majority that needs only one end of each broken link.
+     */
+    boolean keepMajorityWithout(String az, List<List<String>> brokenLinks) {
+      return keepMajorityWithout(az)
+          && brokenLinks.stream()
+              .allMatch(
+                  ends ->
+                      ends.stream().anyMatch(end -> without(List.of(end)).keepMajorityWithout(az)));
+    }
+
+    private boolean keepMajorityWithout(String az) {
       long left = all.stream().filter(one -> one.isOnline() && !one.az().equals(az)).count();
       return left > all.size() / 2;
     }

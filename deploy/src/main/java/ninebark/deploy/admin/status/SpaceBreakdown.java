@@ -12,6 +12,7 @@ import ninebark.metadata.AccessTier;
 import ninebark.metadata.Ledger;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.ShortBody;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -33,8 +34,7 @@ final class SpaceBreakdown {
    */
   private static final int HEADER_BYTES = 1024;
 
-  /** Shorter objects begin in the index. */
-  private static final int SHORTEST_STRIPE_BYTES = 16 << 10;
+  private static final int PAGE_BYTES = 4096;
 
   /** Checksums and the padding to a page take less than this part of a shard. */
   private static final int PADDING_DIVISOR = 100;
@@ -64,10 +64,8 @@ final class SpaceBreakdown {
   private final long indexElsewhereBytes;
   private final Map<String, MachineSpace.Disk> disks = new HashMap<>();
 
-  /** The sums over all groups, also over their disks that were not measured. */
+  /** The sum over all groups, also over their disks that were not measured. */
   private long dataBytes;
-
-  private long parityBytes;
 
   /** The sums over the measured disks. */
   private long expectedBytes;
@@ -93,11 +91,8 @@ final class SpaceBreakdown {
 
   private void add(Ledger.GroupTotal total, PlacementGroup group) {
     dataBytes += total.shardBytes() * total.dataShardCount();
-    parityBytes += total.shardBytes() * group.scheme().m();
-    for (int shard = 0; shard < group.scheme().n(); shard++) {
-      var disk = group.disks().get(shard).toString();
-      if ((shard < total.dataShardCount() || shard >= group.scheme().k())
-          && disks.containsKey(disk)) {
+    for (var disk : total.disksIn(group)) {
+      if (disks.containsKey(disk.toString())) {
         expectedBytes += total.shardBytes();
         shardCount += total.stripeCount();
         deletedBlobBytes += total.deletedBytes() / total.dataShardCount();
@@ -115,7 +110,8 @@ final class SpaceBreakdown {
     var shares = shares();
     long snapshots = Math.round(referenced * shares.snapshots);
     long deletedParts = Math.min(referenced - snapshots, Math.round(referenced * shares.deleted));
-    double rate = (double) dataBytes / Math.max(1, dataBytes + parityBytes);
+    // Any missing shard only takes redundancy away, so the objects keep their size.
+    double rate = Math.min(1, (double) dataBytes / Math.max(1, referenced));
     long kept = referenced - snapshots - deletedParts;
     var data = new Remainder(Math.round(kept * rate));
     long parity = kept - data.bytes;
@@ -187,7 +183,10 @@ final class SpaceBreakdown {
     }
   }
 
-  /** A short stripe has one data shard, so its parity takes the most space. */
+  /**
+   * A short stripe has one data shard, so its parity takes the most space. Shorter bodies begin in
+   * the index.
+   */
   private long mostUnlistedGarbage() {
     int parityCount = map.groups().stream().mapToInt(group -> group.scheme().m()).max().orElse(0);
     long bytes =
@@ -195,7 +194,7 @@ final class SpaceBreakdown {
             .leftovers
             .map(Ledger.Leftovers::unlistedGarbageBytes)
             .orElse(contents.garbageBytes);
-    return (bytes + bytes / SHORTEST_STRIPE_BYTES * HEADER_BYTES) * (1 + parityCount);
+    return (bytes + bytes / ShortBody.MAX_BYTES * HEADER_BYTES) * (1 + parityCount);
   }
 
   private Shares shares() {
@@ -225,7 +224,12 @@ final class SpaceBreakdown {
     double partScale =
         isProportional ? Math.min(1, (double) space / Math.max(1, versions + ofParts)) : 1;
     double versionScale = Math.min(1, (space - ofParts * partScale) / Math.max(1, versions));
-    double whole = Math.max(1, dataBytes);
+    double explained = snapshots + ofParts * partScale;
+    // Without any version, a small remainder is the padding of the other data.
+    boolean isPadding =
+        versions == 0
+            && dataBytes - explained <= shardCount * PAGE_BYTES + explained / PADDING_DIVISOR;
+    double whole = Math.max(1, isPadding ? explained : dataBytes);
     return new Shares(
         snapshots / whole,
         old * versionScale / whole,
@@ -258,7 +262,7 @@ final class SpaceBreakdown {
         map.disks().stream().filter(place -> !disks.containsKey(place.disk().toString())).count();
     if (missingCount > 0) {
       notes.add(
-          "This leaves out %s that could not be measured."
+          "This leaves out %s that could not be measured, whose shards are subtracted from the parity."
               .formatted(Amounts.count(missingCount, "disk")));
     }
     if (indexElsewhereBytes > 0) {

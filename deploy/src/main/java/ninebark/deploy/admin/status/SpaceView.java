@@ -1,9 +1,11 @@
 package ninebark.deploy.admin.status;
 
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.deploy.setup.text.Table;
 import ninebark.storagenode.units.Amounts;
 
@@ -27,6 +29,15 @@ record SpaceView(
    * @param name identifies the part for scripts too
    */
   record Part(String name, long bytes, String note) {}
+
+  /** Returns one line with the objects and the two largest other parts. */
+  String summary() {
+    var largest =
+        parts.stream().skip(1).sorted(Comparator.comparingLong(Part::bytes).reversed()).limit(2);
+    return Stream.concat(parts.stream().limit(1), largest)
+        .map(part -> part.name + " " + Amounts.bytes(part.bytes))
+        .collect(Collectors.joining(", ", Amounts.bytes(usedBytes) + ", including ", ""));
+  }
 
   /** Returns a table that leaves out the empty parts. */
   String text() {

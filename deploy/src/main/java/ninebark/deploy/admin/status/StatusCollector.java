@@ -86,6 +86,8 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   /** Some findings come and go with time alone, so scraped metrics are renewed at rest too. */
   private static final Duration SCRAPED_INTERVAL = Duration.ofMinutes(1);
 
+  private static final Replicas NOT_QUERIED = new Replicas.Unavailable("not queried yet");
+
   private static final int MAX_MIGRATING = 1_000;
 
   /** A slow part is reported after so many collections, so that a single delay raises no alarm. */
@@ -95,6 +97,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
    * The parts of the store.
    *
    * @param nodes no storage nodes if the disks are in this process
+   * @param links asks the other machines for their connections
    * @param replicas empty if the only index replica is in this process
    * @param writeStall describes a stall of this process's writes to the index
    * @param member returns the state of a cluster; empty for a single server
@@ -119,6 +122,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       CurrentClusterMap map,
       Disks disks,
       Supplier<List<StorageNodes.NodeState>> nodes,
+      Supplier<Links> links,
       Supplier<List<ConfiguredClass>> classes,
       Optional<ReplicaSource> replicas,
       Supplier<List<IndexPeer>> configuredReplicas,
@@ -150,6 +154,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<List<TierStatus>> tiers,
       Supplier<List<SiteStatus>> sites,
       Supplier<Timekeeper.State> time,
+      Supplier<List<Finding>> ofAlerts,
       FailedCommandMonitor failedCommands,
       Workers workers) {}
 
@@ -186,6 +191,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   private volatile IndexState index;
   private volatile List<String> migrating = List.of();
   private volatile StatusSnapshot.Recovery lastRecovery = StatusSnapshot.Recovery.NONE;
+  private volatile Links links = Links.NONE;
   private int collections;
 
   private final BucketView<Bucket> migrations;
@@ -210,9 +216,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
     keys = new RecentResult<>(Duration.ZERO, sources.keys());
     index =
         new IndexState(
-            sources.replicas().isEmpty()
-                ? single(sources)
-                : new Replicas.Unavailable("not queried yet"),
+            sources.replicas().isEmpty() ? single(sources) : NOT_QUERIED,
             Optional.empty(),
             Optional.empty());
     Gauge.builder(
@@ -282,15 +286,29 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         new IndexState(
             replicas(),
             query(new Query.CountGarbage()),
-            query(new Query.ListReencodings()).flatMap(Reencoding::automatic));
+            query(new Query.ListReencodings()).flatMap(Reencoding::current));
     recentlySlow.removeFirst();
     recentlySlow.addLast(sources.slowParts().get());
     lastinglySlow = recentlySlow.stream().reduce(SlowParts::alsoIn).orElseThrow();
+    links = suspectsLinks() ? sources.links().get() : Links.NONE;
     var now = evaluate();
     newest = Optional.of(now);
     growth.add(clock.instant(), StatusView.used(now.snapshot()));
     publish(now);
     return INTERVAL;
+  }
+
+  /**
+   * Returns true if some machine seems to miss another. A healthy cluster needs no regular survey,
+   * and in a large cluster one gateway is enough.
+   */
+  private boolean suspectsLinks() {
+    var nodes = sources.nodes().get();
+    return (nodes.size() <= Links.MAX_MACHINES || sources.isBackgroundLeader().getAsBoolean())
+        && (!links.areAllUp()
+            || nodes.stream().anyMatch(node -> node.offlineReason().isPresent())
+            || sources.map().get().groups().stream()
+                .anyMatch(group -> !group.handoffDisks().isEmpty()));
   }
 
   private Replicas replicas() {
@@ -417,11 +435,25 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   /** Evaluates the current state, with the results of the last queries to the index. */
   StatusEvaluation evaluate() {
-    var snapshot = snapshot();
+    return evaluate(snapshot(links));
+  }
+
+  private StatusEvaluation evaluate(StatusSnapshot snapshot) {
     return newest
         .map(last -> last.next(snapshot))
         .orElseGet(() -> StatusEvaluation.of(snapshot))
-        .withCauses(slowParts(snapshot));
+        .withCauses(slowParts(snapshot))
+        .withLast(sources.ofAlerts().get());
+  }
+
+  /** Returns the present findings, with the most important first. */
+  public List<Finding> findings() {
+    return evaluate().findings();
+  }
+
+  /** Evaluates the current state after a survey of the links. */
+  StatusEvaluation survey() {
+    return evaluate(snapshot(sources.links().get()));
   }
 
   private List<Finding> slowParts(StatusSnapshot snapshot) {
@@ -434,7 +466,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   }
 
   /** Returns why clients would notice the failure of some AZ now; nothing if any one may fail. */
-  public List<String> reasonsNotRedundant(Supplier<Links> survey) {
+  public List<String> reasonsNotRedundant() {
     var now = evaluate();
     if (now.snapshot().hasLocalDisks()) {
       return List.of("this server is the only one");
@@ -450,18 +482,18 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
     var reasons = Stream.concat(azFailures, gaps).toList();
     // Two machines without a link need the third for their majority.
     return reasons.isEmpty()
-        ? survey.get().findings().stream().map(Finding::what).toList()
+        ? sources.links().get().findings().stream().map(Finding::what).toList()
         : reasons;
   }
 
-  /** Returns the most drives that may fail in a healthy store, because of its index and keys. */
-  public int usualDriveLimit() {
-    return snapshot().dataFolders().usualLimit();
+  /** Returns the status without the parts for which other machines must be asked. */
+  public StatusView view(String endpoint) {
+    return StatusView.of(endpoint, evaluate(), Optional.empty(), Optional.empty());
   }
 
   /** Returns the reason why the index or the keys cannot do without a disk yet. */
   public Optional<String> obstacleToRelease(DiskId disk) {
-    return snapshot().dataFolders().obstacleToRelease(disk);
+    return snapshot(links).dataFolders().obstacleToRelease(disk);
   }
 
   /** Returns why this process cannot serve requests: it reaches no disk. */
@@ -474,7 +506,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
     return none ? Optional.of("no disk can be reached from this process") : Optional.empty();
   }
 
-  private StatusSnapshot snapshot() {
+  private StatusSnapshot snapshot(Links surveyed) {
     var map = sources.map().get();
     Map<DiskId, StatusSnapshot.Disk> disks = new HashMap<>();
     for (var place : map.disks()) {
@@ -498,6 +530,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         restorations.of(map, disks, System.nanoTime()),
         nodes.isEmpty(),
         offline,
+        surveyed,
         sources.classes().get(),
         sources.replicas().isEmpty()
             ? single(sources)
@@ -505,7 +538,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
                 .writeStall()
                 .get()
                 .<Replicas>map(Replicas.Unavailable::new)
-                .orElse(known.replicas),
+                .orElseGet(() -> known.replicas.equals(NOT_QUERIED) ? replicas() : known.replicas),
         sources.member().get(),
         sources.isBackgroundLeader().getAsBoolean(),
         work(known, map, disks),

@@ -8,6 +8,7 @@ import ninebark.gateway.services.admin.AdminJson;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** {@code ninebark status}: prints the state of the store. */
 @Command(
@@ -15,8 +16,7 @@ import picocli.CommandLine.Mixin;
     description = {
       "Show what is wrong with the store, and what to do about it.",
       "",
-      "Below that: how many disks and which AZs may fail now, the index replicas, the storage nodes"
-          + " and the background work.",
+      "Below that: the drives, how many of them may fail now, the space, and any background work in progress.",
       "",
       "Works with any server that has the role gateway."
     },
@@ -30,11 +30,17 @@ public final class StatusCommand implements Callable<Integer> {
 
   @Mixin private AdminOptions server = new AdminOptions();
 
+  @Option(
+      names = "--details",
+      description =
+          "Also show the storage classes, the index, the machines, what takes the space, and idle background work.")
+  private boolean details;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     var response = server.send(to -> to.query(StatusEndpoints.STATUS, Map.of()));
     var status = AdminJson.read(response, StatusView.class);
-    server.print(server.json() ? response : StatusReport.of(status));
+    server.print(server.json() ? response : StatusReport.of(status, details));
     return switch (status.health()) {
       case OK -> CommandLine.ExitCode.OK;
       case WARNING -> WARNING;

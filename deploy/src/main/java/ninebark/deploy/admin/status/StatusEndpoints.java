@@ -1,7 +1,6 @@
 package ninebark.deploy.admin.status;
 
 import java.util.Map;
-import java.util.function.Supplier;
 import ninebark.gateway.record.RecentRequests;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
@@ -21,21 +20,17 @@ public final class StatusEndpoints {
    * @param endpoint the URL for S3 requests to this server
    */
   public static Map<String, AdminEndpoint> of(
-      String endpoint,
-      StatusCollector collector,
-      SpaceCollector space,
-      Supplier<Links> survey,
-      RecentRequests requests) {
+      String endpoint, StatusCollector collector, SpaceCollector space, RecentRequests requests) {
+
     return Map.of(
         STATUS,
         AdminEndpoint.get(
             AdminAction.GET_STATUS,
             _ -> {
-              var links = survey.get();
-              var now = collector.evaluate().with(links);
+              var now = collector.survey();
               return Response.json(
                   StatusView.of(
-                      endpoint, now, links, collector.forecast(now), space.view(now.snapshot())));
+                      endpoint, now, collector.forecast(now), space.view(now.snapshot())));
             }),
         REQUESTS,
         AdminEndpoint.get(AdminAction.GET_STATUS, _ -> Response.json(requests.periods())));

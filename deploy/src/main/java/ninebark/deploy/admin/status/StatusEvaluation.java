@@ -42,7 +42,8 @@ record StatusEvaluation(
       StatusSnapshot snapshot, Map<StripeKind, GroupTolerance> kinds) {
     var azs = azs(snapshot, kinds);
     var findings = new ArrayList<>(Findings.of(snapshot, kinds));
-    boolean isLossReported = !Findings.neededAzs(snapshot, kinds).isEmpty();
+    boolean isLossReported =
+        !Findings.neededAzs(snapshot, kinds, failure -> !failure.isReadable()).isEmpty();
     snapshot
         .member()
         .ifPresent(member -> findings.addAll(member.findings(snapshot, azs, isLossReported)));
@@ -70,18 +71,19 @@ record StatusEvaluation(
 
   /** Adds findings, which stand before the others of their level. */
   StatusEvaluation withCauses(List<Finding> causes) {
-    var all =
-        Stream.concat(causes.stream(), findings.stream())
-            .sorted(Comparator.comparing(Finding::level).reversed());
-    return new StatusEvaluation(snapshot, all.toList(), kinds, azs);
+    return withFindings(causes, findings);
   }
 
-  /** Adds the broken links, which withdraw the note that any machine may fail. */
-  StatusEvaluation with(Links links) {
-    var broken = links.findings();
-    var note = FindingText.ANY_MACHINE_MAY_FAIL.with();
-    var kept = findings.stream().filter(one -> broken.isEmpty() || !one.equals(note)).toList();
-    return new StatusEvaluation(snapshot, kept, kinds, azs).withCauses(broken);
+  /** Adds findings, which stand after the others of their level. */
+  StatusEvaluation withLast(List<Finding> last) {
+    return withFindings(findings, last);
+  }
+
+  private StatusEvaluation withFindings(List<Finding> first, List<Finding> last) {
+    var all =
+        Stream.concat(first.stream(), last.stream())
+            .sorted(Comparator.comparing(Finding::level).reversed());
+    return new StatusEvaluation(snapshot, all.toList(), kinds, azs);
   }
 
   Finding.Level health() {
@@ -104,6 +106,7 @@ record StatusEvaluation(
       all.forEach(one -> names.add(one.az()));
     }
     var azs = new ArrayList<Az>();
+    var brokenLinks = snapshot.links().broken();
     for (var az : names) {
       var index =
           switch (snapshot.replicas()) {
@@ -113,16 +116,18 @@ record StatusEvaluation(
             case Replicas.Reported reported ->
                 reported
                         .groups(snapshot.trouble().partitions())
-                        .allMatch(group -> group.keepMajorityWithout(az))
+                        .allMatch(group -> group.keepMajorityWithout(az, brokenLinks))
                     ? ""
                     : "fail: the index loses its majority";
           };
       var unreadable = new ArrayList<String>();
+      boolean isFatal = false;
       var unwritable = new ArrayList<String>();
       for (var kind : kinds.values()) {
         for (var failure : kind.azs()) {
           if (failure.az().equals(az) && !failure.isReadable()) {
             unreadable.add(kind.kind().toString());
+            isFatal |= failure.isFatal();
           }
           if (failure.az().equals(az) && !failure.acceptsWrites()) {
             unwritable.add(kind.kind().toString());
@@ -133,7 +138,10 @@ record StatusEvaluation(
           new Az(
               az,
               index.isEmpty() && unreadable.isEmpty(),
-              effect(index, "fail for some objects in ", unreadable),
+              effect(
+                  index,
+                  isFatal ? "fail for some objects in " : "are not verified for ",
+                  unreadable),
               effect(index, "fail in ", unwritable)));
     }
     return azs;

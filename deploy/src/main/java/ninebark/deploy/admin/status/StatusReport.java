@@ -3,23 +3,34 @@ package ninebark.deploy.admin.status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ninebark.deploy.setup.text.NaturalOrder;
 import ninebark.deploy.setup.text.Table;
+import ninebark.deploy.setup.text.Terminal;
 import ninebark.erasure.durability.Nines;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.metadata.Query;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.file.Hardware;
 import ninebark.storagenode.units.Amounts;
 
-/** Formats the state of the store for people. */
+/**
+ * Formats the state of the store for people. What is idle or healthy appears only in the details.
+ */
 final class StatusReport {
   private static final int MAX_LISTED_NODES = 30;
+  private static final int MAX_LISTED_DRIVES = 48;
 
   private StatusReport() {}
 
-  static String of(StatusView status) {
+  static String of(StatusView status, boolean isDetailed) {
     var text =
         new StringBuilder(
             switch (status.health()) {
@@ -29,34 +40,88 @@ final class StatusReport {
                   "CRITICAL: something does not work, or the next failure may lose data.\n\n";
             });
     for (var finding : status.findings()) {
-      text.append(
-          "%-8s  %s%n          -> %s%n"
-              .formatted(FindingText.label(finding.level()), finding.what(), finding.remedy()));
+      text.append(labelled("%-10s".formatted(FindingText.label(finding.level())), finding.what()));
+      text.append(labelled("          -> ", finding.remedy()));
     }
-    text.append(status.findings().isEmpty() ? "" : "\n")
-        .append("S3 requests are answered at " + status.endpoint() + ".\n\n")
-        .append(classes(status))
-        .append('\n')
-        .append(status.hasLocalDisks() ? "" : azs(status) + "\n")
-        .append(index(status.index()))
-        .append('\n')
-        .append(status.hasLocalDisks() ? disks(status) : nodes(status))
-        .append('\n')
-        .append(status.links().isEmpty() ? "" : new Links(status.links()).table() + "\n")
-        .append(
-            status.space().map(space -> space.text() + "\n").orElseGet(() -> shardSpace(status)))
-        .append(
-            status
-                .durability()
-                .map(figures -> durability(figures, status.hasLocalDisks()))
-                .orElse(""))
-        .append(work(status));
+    text.append(status.findings().isEmpty() ? "" : "\n").append(drives(status)).append('\n');
+    if (isDetailed || status.classes().size() > 1) {
+      text.append(classes(status)).append('\n');
+    }
+    if (!status.hasLocalDisks()
+        && (isDetailed || !status.azs().stream().allMatch(StatusEvaluation.Az::hasNoEffect))) {
+      text.append(azs(status)).append('\n');
+    }
+    if (isDetailed) {
+      text.append(index(status.index())).append('\n');
+      text.append(status.links().isEmpty() ? "" : new Links(status.links()).table() + "\n");
+      status.space().ifPresent(space -> text.append(space.text()).append('\n'));
+    }
+    Stream.concat(figures(status), work(status))
+        .filter(line -> isDetailed || line.isNotable)
+        .forEach(line -> text.append(line.format()));
+    text.append("\nS3 requests are answered at " + status.endpoint() + ".")
+        .append(isDetailed ? "\n" : " 'ninebark status --details' shows more.\n");
+    if (!status.work().isBackgroundLeader()) {
+      text.append(
+          "Another gateway does the background work. Its 'status' has the current figures.\n");
+    }
     return text.toString();
   }
 
-  private static String shardSpace(StatusView status) {
-    return "disk space     %s used of %s, parity included\n"
-        .formatted(Amounts.bytes(status.usedBytes()), Amounts.bytes(status.capacityBytes()));
+  /** Only a terminal gets line breaks, because scripts search the report line by line. */
+  private static String labelled(String label, String text) {
+    return Terminal.isPresent() ? Terminal.wrap(label, text) : label + text + "\n";
+  }
+
+  private record Line(String name, boolean isNotable, String text) {
+    String format() {
+      var lines = new StringBuilder();
+      text.lines()
+          .forEach(
+              one -> lines.append(labelled("%-15s".formatted(lines.isEmpty() ? name : ""), one)));
+      return lines.toString();
+    }
+  }
+
+  private static Stream<Line> figures(StatusView status) {
+    var summary = new StatusSummary(status);
+    var lines = new ArrayList<Line>();
+    lines.add(new Line("may fail", true, summary.mayFail()));
+    status
+        .durability()
+        .ifPresent(
+            figures -> {
+              lines.add(new Line("durability", true, durability(figures, status)));
+              figures.advice().ifPresent(advice -> lines.add(new Line("", false, "-> " + advice)));
+              // Further lines say what had to be assumed.
+              figures
+                  .drives()
+                  .ifPresent(text -> lines.add(new Line("drives", text.contains("\n"), text)));
+            });
+    var forecast =
+        status.forecast().map(it -> "; full in " + Amounts.span(status.at(), it.fullAt()));
+    lines.add(new Line("usable space", true, summary.usableSpace() + forecast.orElse("")));
+    status.classes().stream()
+        .filter(one -> one.refusal().isEmpty() && !one.names().contains(StorageClasses.STANDARD))
+        .forEach(
+            one ->
+                lines.add(
+                    new Line(
+                        "",
+                        true,
+                        "or "
+                            + Amounts.bytes(one.usableBytes())
+                            + " in "
+                            + one.names().getFirst())));
+    lines.add(
+        new Line(
+            "used space",
+            true,
+            status
+                .space()
+                .map(SpaceView::summary)
+                .orElse(Amounts.bytes(status.usedBytes()) + ", parity included")));
+    return lines.stream();
   }
 
   private static String classes(StatusView status) {
@@ -183,7 +248,8 @@ final class StatusReport {
       return nodesByAz(status.nodes());
     }
     var table = new Table("node", "az", "state", "disks online");
-    for (var node : status.nodes()) {
+    for (var node :
+        status.nodes().stream().sorted(NaturalOrder.of(StatusView.Node::node)).toList()) {
       table.row(
           node.node(),
           node.az(),
@@ -193,24 +259,64 @@ final class StatusReport {
     return table.text();
   }
 
-  private static String disks(StatusView status) {
-    long online = status.disks().stream().filter(disk -> disk.state() != DiskState.OFFLINE).count();
-    return "%d of %d disks are online; see 'ninebark disk list'.%n"
-        .formatted(online, status.disks().size());
+  /** Returns a row for each drive, which its folders share while they are in the same state. */
+  private static String drives(StatusView status) {
+    Function<StatusView.Disk, String> machine =
+        disk -> status.hasLocalDisks() ? "" : disk.node() + ":";
+    var rows =
+        status.disks().stream()
+            .sorted(NaturalOrder.of(disk -> machine.apply(disk) + disk.drive().folder()))
+            .collect(
+                Collectors.groupingBy(
+                    disk ->
+                        List.of(
+                            machine.apply(disk),
+                            disk.drive().mountPoint().isEmpty()
+                                ? disk.disk()
+                                : disk.drive().mountPoint(),
+                            disk.drive().serial(),
+                            state(disk)),
+                    LinkedHashMap::new,
+                    Collectors.toList()));
+    if (rows.size() > MAX_LISTED_DRIVES && !status.hasLocalDisks()) {
+      return nodes(status);
+    }
+    var table = new Table("disk", "state", "data", "size", "damage", "device");
+    for (var alike : rows.values()) {
+      var first = alike.getFirst();
+      var drive = first.drive();
+      boolean isOffline = first.state() == DiskState.OFFLINE;
+      table.row(
+          machine.apply(first)
+              + (drive.folder().isEmpty() ? first.disk() : drive.folder())
+              + (alike.size() > 1 ? " and " + (alike.size() - 1) + " more" : ""),
+          state(first),
+          isOffline
+              ? "-"
+              : Amounts.bytes(alike.stream().mapToLong(StatusView.Disk::usedBytes).sum()),
+          isOffline ? "-" : Amounts.bytes(first.capacityBytes()),
+          isOffline ? "-" : alike.stream().mapToLong(StatusView.Disk::damaged).sum(),
+          drive.device() + " " + String.join(" + ", Hardware.of(drive).serialNumbers()));
+    }
+    return table.text();
   }
 
-  private static String durability(DurabilityStatus.Figures figures, boolean isSingleServer) {
-    return figures
-            .drives()
-            .map(text -> "drives         " + text.replace("\n", "\n               ") + "\n")
-            .orElse("")
-        + "durability     %s nines against failing drives%s\n"
-            .formatted(
-                new Nines(figures.nines()),
-                isSingleServer
-                    ? ""
-                    : ", " + new Nines(figures.ninesWithAzLoss()) + " if AZs can be destroyed")
-        + figures.advice().map(advice -> "               -> " + advice + "\n").orElse("");
+  private static String state(StatusView.Disk disk) {
+    if (disk.state() != DiskState.UP) {
+      return disk.state().description();
+    }
+    return disk.restoration().isPresent() ? "rebuilding" : disk.leaving() ? "draining" : "online";
+  }
+
+  private static String durability(DurabilityStatus.Figures figures, StatusView status) {
+    if (figures.nines() <= 0 && status.health() != Finding.Level.CRITICAL) {
+      return "unknown until the shards are verified";
+    }
+    return new Nines(figures.nines())
+        + " nines against failing drives"
+        + (status.hasLocalDisks()
+            ? ""
+            : ", " + new Nines(figures.ninesWithAzLoss()) + " if AZs can be destroyed");
   }
 
   private static String dailyReencoding(StatusView.DailyReencoding run, Instant now) {
@@ -244,77 +350,77 @@ final class StatusReport {
         + (waiting.isEmpty() ? "" : "; due work has been waiting: " + String.join(", ", waiting));
   }
 
-  private static String work(StatusView status) {
+  private static Stream<Line> work(StatusView status) {
     var work = status.work();
     int repairs = work.repairsByRemainingRedundancy().values().stream().mapToInt(it -> it).sum();
     int urgent = work.repairsByRemainingRedundancy().getOrDefault(0, 0);
-    return """
-    usable space   %s%s
-    repair         %s
-    rebuild        a failed drive takes about %s to rebuild
-    lifecycle      %s
-    re-encoding    %s
-    rebalancing    %s
-    scrubbing      %s
-    workers        %s
-    """
-            .formatted(
-                usableSpace(status),
-                status
-                    .forecast()
-                    .map(it -> "; full in " + Amounts.span(status.at(), it.fullAt()))
-                    .orElse(""),
-                repairs == 0
-                    ? "nothing to repair"
-                    : Amounts.count(repairs, "stripe waits", "stripes wait")
-                        + (urgent == 0 ? "" : ", " + urgent + " of them without redundancy"),
-                Amounts.span(Duration.ofSeconds(status.rebuildSeconds())),
-                work.lifecycleOverdueSeconds() == 0
-                    ? "on time"
-                    : "late by " + Amounts.span(Duration.ofSeconds(work.lifecycleOverdueSeconds())),
-                work.dailyReencoding()
-                    .map(run -> dailyReencoding(run, status.at()))
-                    .orElse("not started yet"),
-                work.movingGroups() == 0
-                    ? work.rebalancing() ? "starting" : "idle"
-                    : Amounts.count(work.movingGroups(), "placement group") + " moving",
+    var lines =
+        Stream.of(
+            new Line(
+                "scrubbing",
+                work.isBackgroundLeader(),
                 work.oldestUnverified()
                     .map(
                         at ->
                             "all data was written or verified in the last "
                                 + Amounts.span(at, status.at()))
-                    .orElse("nothing to verify"),
-                workers(work.workers()))
-        + work.abandonedUploads()
+                    .orElse("nothing to verify")),
+            new Line(
+                "repair",
+                repairs > 0,
+                repairs == 0
+                    ? "nothing to repair"
+                    : Amounts.count(repairs, "stripe waits", "stripes wait")
+                        + (urgent == 0
+                            ? ""
+                            : ", " + urgent + " of them with the highest priority")),
+            new Line(
+                "rebuild",
+                false,
+                "a failed drive takes about "
+                    + Amounts.span(Duration.ofSeconds(status.rebuildSeconds()))
+                    + " to rebuild"),
+            new Line(
+                "lifecycle",
+                work.lifecycleOverdueSeconds() > 0,
+                work.lifecycleOverdueSeconds() == 0
+                    ? "on time"
+                    : "late by "
+                        + Amounts.span(Duration.ofSeconds(work.lifecycleOverdueSeconds()))),
+            new Line(
+                "re-encoding",
+                work.dailyReencoding().filter(StatusView.DailyReencoding::running).isPresent(),
+                work.dailyReencoding()
+                    .map(run -> dailyReencoding(run, status.at()))
+                    .orElse("not started yet")),
+            new Line(
+                "rebalancing",
+                work.rebalancing() || status.disks().stream().anyMatch(StatusView.Disk::leaving),
+                work.movingGroups() == 0
+                    ? work.rebalancing() ? "starting" : "idle"
+                    : Amounts.count(work.movingGroups(), "placement group") + " moving"),
+            new Line(
+                "workers",
+                work.workers().values().stream().anyMatch(one -> one.failure().isPresent()),
+                workers(work.workers())));
+    return Stream.concat(
+        lines,
+        work
+            .abandonedUploads()
             .filter(total -> total.objects() > 0)
-            .map(
-                total ->
-                    "uploads        %s %s; 'ninebark bucket uploads' lists them\n"
-                        .formatted(
-                            Amounts.count(
-                                total.objects(),
-                                "abandoned multipart upload takes",
-                                "abandoned multipart uploads take"),
-                            Amounts.bytes(total.bytes())))
-            .orElse("")
-        + (work.isBackgroundLeader()
-            ? ""
-            : "\n"
-                + "Another gateway does the background work. Its 'status' has the current"
-                + " figures.\n");
+            .map(StatusReport::uploads)
+            .stream());
   }
 
-  private static String usableSpace(StatusView status) {
-    var available = status.classes().stream().filter(one -> one.refusal().isEmpty()).toList();
-    boolean isEqual =
-        available.stream().map(StatusView.Classes::usableBytes).distinct().count() == 1;
-    return available.stream()
-        .map(
-            one ->
-                Amounts.bytes(one.usableBytes()) + (isEqual ? "" : " in " + one.names().getFirst()))
-        .distinct()
-        .collect(
-            Collectors.joining(
-                ", or ", "about ", " for more objects, after subtracting their parity"));
+  private static Line uploads(Query.Count abandoned) {
+    var count =
+        Amounts.count(
+            abandoned.objects(),
+            "abandoned multipart upload takes",
+            "abandoned multipart uploads take");
+    return new Line(
+        "uploads",
+        true,
+        count + " " + Amounts.bytes(abandoned.bytes()) + "; 'ninebark bucket uploads' lists them");
   }
 }

@@ -42,7 +42,7 @@ import ninebark.storagenode.file.DeviceClass;
  *
  * @param restorations replaced or emptied disks that still miss shards
  * @param hasLocalDisks true if all disks are in this process. Their nodes are then only names
- * @param nodesOffline offline storage nodes, each with the reason
+ * @param nodesOffline the storage nodes that this process cannot reach, each with the reason
  * @param member present in a cluster
  * @param isBackgroundLeader true if this process scrubs, repairs and rebalances. Only its {@code
  *     work} is complete
@@ -54,6 +54,7 @@ record StatusSnapshot(
     Map<DiskId, DiskRestoration> restorations,
     boolean hasLocalDisks,
     Map<String, String> nodesOffline,
+    Links links,
     List<ConfiguredClass> classes,
     Replicas replicas,
     Optional<MemberStatus> member,
@@ -214,6 +215,9 @@ record StatusSnapshot(
   boolean hasSameTolerance(StatusSnapshot other) {
     return map.equals(other.map)
         && classes.equals(other.classes)
+        && nodesOffline.keySet().equals(other.nodesOffline.keySet())
+        && nodesOffline.keySet().stream()
+            .allMatch(node -> links.reaches(node) == other.links.reaches(node))
         && earlierKinds().equals(other.earlierKinds())
         && work.missing.equals(other.work.missing)
         && map.disks().stream()
@@ -238,6 +242,17 @@ record StatusSnapshot(
         .sorted(Comparator.comparing(Scheme::toString))
         .map(StripeKind::of)
         .filter(kind -> !map.groups(kind).isEmpty());
+  }
+
+  /** Returns true if a disk is empty or offline, unless only the link to its machine is broken. */
+  boolean isLost(DiskId id) {
+    return !disk(id).isIntact()
+        && (map.failed().contains(id)
+            || map.location(id)
+                .map(DiskLocation::node)
+                .filter(nodesOffline::containsKey)
+                .filter(links::reaches)
+                .isEmpty());
   }
 
   boolean isReadable(DiskId id) {

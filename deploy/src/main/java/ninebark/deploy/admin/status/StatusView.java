@@ -58,6 +58,7 @@ public record StatusView(
    *
    * @param disks the number of physical drives in these groups
    * @param usableBytes the size of further objects that fit; classes on the same disks share it
+   * @param usableBytesWhenHealthy present while offline disks make the others take their shards
    */
   record Classes(
       List<String> names,
@@ -65,7 +66,8 @@ public record StatusView(
       Optional<String> refusal,
       Optional<Tolerance> tolerance,
       long disks,
-      long usableBytes) {}
+      long usableBytes,
+      Optional<Long> usableBytesWhenHealthy) {}
 
   /**
    * @param completeGroups placement groups that miss no disk and no shard
@@ -180,7 +182,6 @@ public record StatusView(
   static StatusView of(
       String endpoint,
       StatusEvaluation now,
-      Links links,
       Optional<Growth.Forecast> forecast,
       Optional<SpaceView> space) {
     var snapshot = now.snapshot();
@@ -199,7 +200,7 @@ public record StatusView(
         classes(now),
         index(snapshot),
         nodes(snapshot),
-        links.all(),
+        snapshot.links().all(),
         snapshot.hasLocalDisks(),
         snapshot.map().disks().stream().map(place -> disk(place, snapshot)).toList(),
         work(snapshot),
@@ -244,7 +245,8 @@ public record StatusView(
                       .map(disk -> now.snapshot().map().domains().drive(disk).name())
                       .distinct()
                       .count(),
-                  UsableSpace.of(now.snapshot(), one.longTermKind()));
+                  UsableSpace.of(now.snapshot(), one.longTermKind()),
+                  UsableSpace.whenHealthy(now.snapshot(), one.longTermKind()));
             })
         .toList();
   }

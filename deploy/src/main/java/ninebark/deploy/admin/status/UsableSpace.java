@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
@@ -69,6 +70,22 @@ final class UsableSpace {
             ? Long.MAX_VALUE
             : roomAfterDrain(space.disks, map.draining(), kind.scheme().n());
     return Math.min(limit, space.fill(map.groups(kind))) * kind.scheme().k();
+  }
+
+  /**
+   * Returns the same if the offline disks had as much room as the others; empty if that changes
+   * nothing.
+   */
+  static Optional<Long> whenHealthy(StatusSnapshot snapshot, StripeKind kind) {
+    var groups = snapshot.map().groups(kind);
+    if (!snapshot.map().draining().isEmpty()
+        || groups.stream()
+            .flatMap(group -> group.disks().stream())
+            .allMatch(snapshot::isReadable)) {
+      return Optional.empty();
+    }
+    var withOwnDisks = groups.stream().map(group -> group.withHandoffDisks(Map.of())).toList();
+    return Optional.of(new UsableSpace(snapshot).fill(withOwnDisks) * kind.scheme().k());
   }
 
   /**

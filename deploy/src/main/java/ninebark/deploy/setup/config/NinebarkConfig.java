@@ -46,6 +46,7 @@ import ninebark.storagenode.units.Amounts;
  * @param accounts accounts beside the root account
  * @param declare buckets, users and policies that each start applies
  * @param keyService encrypts the file of the root key
+ * @param alerts receivers of alerts by name, which no access key can change
  * @param audit log of administrative changes and denied requests
  * @param metadataCacheBytes cache of all RocksDBs of the process: the index and the disks' lists of
  *     shards; empty to follow the memory of the machine
@@ -68,6 +69,7 @@ public record NinebarkConfig(
     List<AccountConfig> accounts,
     DeclareConfig declare,
     Optional<KeyServiceConfig> keyService,
+    Map<String, ReceiverConfig> alerts,
     AuditConfig audit,
     GatewayConfig gateway,
     StripeConfig stripes,
@@ -99,6 +101,7 @@ public record NinebarkConfig(
           List.of(),
           DeclareConfig.NONE,
           Optional.empty(),
+          Map.of(),
           AuditConfig.DEFAULT,
           GatewayConfig.DEFAULT,
           StripeConfig.DEFAULT,
@@ -227,6 +230,7 @@ public record NinebarkConfig(
         accounts,
         declare,
         keyService,
+        alerts,
         audit,
         gateway,
         stripes,
@@ -297,6 +301,7 @@ public record NinebarkConfig(
         accounts,
         declare,
         keyService,
+        alerts,
         audit,
         gateway,
         stripes,

@@ -12,8 +12,4 @@ public record TopologyConfig(int azCount, int disksPerAzCount) {
               .formatted(azCount, disksPerAzCount));
     }
   }
-
-  public int diskCount() {
-    return azCount * disksPerAzCount;
-  }
 }

@@ -2,7 +2,6 @@ package ninebark.deploy.setup.credentials;
 
 import java.io.IOException;
 import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -10,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Collectors;
-import java.util.zip.CRC32C;
 import ninebark.gateway.client.ClientKey;
+import ninebark.storagenode.BlockChecksums;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 
@@ -148,9 +147,7 @@ public record RootCredentials(String accessKey, String secretKey, Source source)
   }
 
   private static String crc32c(String access, String secret) {
-    var crc = new CRC32C();
-    crc.update((access + "\n" + secret + "\n").getBytes(StandardCharsets.UTF_8));
-    return String.format("%08x", crc.getValue());
+    return BlockChecksums.hexCrc(access + "\n" + secret + "\n");
   }
 
   /** Returns new keys. */

@@ -8,13 +8,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.TopologyConfig;
-import ninebark.erasure.Scheme;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.backend.StorageClasses.StorageClass;
 import ninebark.storagenode.ChosenCodes;
@@ -155,91 +153,32 @@ public final class ClusterPlan {
     return new StorageClasses(classes);
   }
 
-  /**
-   * Returns sentences on what the storage classes survive, one for classes that are alike.
-   *
-   * @param hasLocalDisks true for a single server, whose nodes and AZs are only names
-   * @param driveLimit the most failed drives that the index and the keys survive
-   * @param durability returns a sentence on the nines of a class, if they can be calculated
-   */
-  public static List<String> sentences(
-      ClusterMap map,
-      StorageClasses classes,
-      boolean hasLocalDisks,
-      int driveLimit,
-      Function<String, Optional<String>> durability) {
-    var sentences = new ArrayList<String>();
-    var refused = new ArrayList<String>();
-    var remote = new ArrayList<String>();
-    var byKinds = new LinkedHashMap<List<StripeKind>, List<String>>();
-    classes
-        .byName()
-        .forEach(
-            (name, one) -> {
-              switch (one) {
-                case StorageClass.Available _ when classes.remote().isRemote(name) ->
-                    remote.add(name);
-                case StorageClass.Available(var kind, var longTerm, _) ->
-                    byKinds
-                        .computeIfAbsent(List.of(kind, longTerm), _ -> new ArrayList<>())
-                        .add(name);
-                case StorageClass.Unavailable _ -> refused.add(name);
-              }
-            });
-    byKinds.forEach(
-        (kinds, names) -> {
-          sentences.add(String.join(", ", names) + ":");
-          sentences.add(
-              "  "
-                  + description(
-                      map, kinds.getFirst(), kinds.getLast().scheme(), hasLocalDisks, driveLimit));
-          durability.apply(names.getFirst()).ifPresent(nines -> sentences.add("  " + nines));
-        });
-    if (!remote.isEmpty()) {
-      sentences.add(String.join(", ", remote) + ":");
-      sentences.add(
-          "  The provider of a remote tier has the only copy of the data that was moved there.");
-    }
+  /** Returns a sentence for each device class that no storage class uses. */
+  public static List<String> unusedDisks(ClusterMap map, StorageClasses classes) {
     // Uploads to a remote tier use the disks too.
     var used =
         classes.longTermKinds().values().stream()
             .flatMap(kind -> DeviceClasses.disksOf(map, kind.deviceClass()).stream())
             .collect(Collectors.toSet());
-    DeviceClasses.disksOf(map, Optional.empty()).stream()
+    return DeviceClasses.disksOf(map, Optional.empty()).stream()
         .filter(disk -> !used.contains(disk))
         .flatMap(disk -> disk.deviceClass().stream())
         .distinct()
-        .forEach(
+        .map(
             label ->
-                sentences.add(
-                    "No storage class uses %1$s (%2$s); to change that, set 'device-class: %1$s' in a storage class."
-                        .formatted(
-                            label,
-                            Amounts.count(
-                                DeviceClasses.disksOf(map, Optional.of(label)).size(), "disk"))));
-    if (!refused.isEmpty()) {
-      sentences.add(
-          "Not available with these disks: "
-              + String.join(", ", refused)
-              + "; uploads that use them are refused, with an error that explains why.");
-    }
-    return sentences;
+                "no storage class uses %1$s (%2$s); to change that, set 'device-class: %1$s' in a storage class"
+                    .formatted(
+                        label,
+                        Amounts.count(
+                            DeviceClasses.disksOf(map, Optional.of(label)).size(), "disk")))
+        .toList();
   }
 
-  /** Returns a sentence on the codes of STANDARD and on what they survive. */
+  /** Returns a sentence on the codes of STANDARD and on what both of them survive. */
   public static String description(Standard standard, boolean hasLocalDisks) {
     var longTerm = standard.classes.longTermKinds().get(StorageClasses.STANDARD).scheme();
-    return description(
-        standard.map,
-        standard.classes.kind(StorageClasses.STANDARD),
-        longTerm,
-        hasLocalDisks,
-        Integer.MAX_VALUE);
-  }
-
-  /** A store survives only what both of its codes survive, so the sentence has one answer. */
-  private static String description(
-      ClusterMap map, StripeKind upload, Scheme longTerm, boolean hasLocalDisks, int driveLimit) {
+    var map = standard.map;
+    var upload = standard.classes.kind(StorageClasses.STANDARD);
     var later = new StripeKind(longTerm, upload.deviceClass(), upload.compression());
     int driveCount =
         map.domains().with(DeviceClasses.disksOf(map, upload.deviceClass())).drives().size();
@@ -254,19 +193,16 @@ public final class ClusterPlan {
               .collect(Collectors.joining("; after a day "))
           + compressed;
     }
-    var ofShards =
+    var survived =
         FaultTolerance.of(
             Stream.of(upload, later).flatMap(kind -> map.groups(kind).stream()).toList(),
             map.domains());
-    var survived = ofShards.limitedTo(driveLimit);
+
     return on
         + upload.scheme()
         + (later.equals(upload) ? " " : ", after a day " + longTerm + ", ")
         + (hasLocalDisks ? survived.descriptionOfDrives() : survived.description())
         + among
-        + (survived.drives() < ofShards.drives()
-            ? "; 'ninebark status' says how to raise that"
-            : "")
         + compressed;
   }
 }

@@ -4,10 +4,12 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.Map;
 import java.util.Optional;
@@ -142,7 +144,15 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
    * a missing folder.
    */
   static void requireWritable(Path root) throws IOException {
-    Files.createDirectories(root);
+    try {
+      Files.createDirectories(root);
+    } catch (FileAlreadyExistsException occupied) {
+      // The JDK also reports this for a folder on a dead drive, whose attributes it cannot read.
+      if (!Files.notExists(root)) {
+        var _ = Files.readAttributes(root, BasicFileAttributes.class);
+      }
+      throw occupied;
+    }
     var probe = root.resolve(PROBE);
     try {
       Folders.write(probe, "");

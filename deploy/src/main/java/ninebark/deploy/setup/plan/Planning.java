@@ -36,8 +36,8 @@ public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kin
 
   /**
    * Returns the map that follows {@code before}, but not with codes that have no room for the
-   * stored data. The ledger is read only in that rare case, because it needs all partitions of the
-   * index.
+   * stored data or that need consent. The ledger is read only in those rare cases, because it needs
+   * all partitions of the index.
    */
   public ClusterMap plan(ClusterMap before, ClusterMap changed)
       throws IOException, ConfigException {
@@ -45,6 +45,9 @@ public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kin
     var planned = planner.plan(before, changed);
     if (planned.codes().equals(before.codes()) || !planned.retiringDisks().isEmpty()) {
       return planned;
+    }
+    if (StorePlanner.onlyAdds(before, changed)) {
+      planned = planner.withoutConsent(before, changed, planned, stored());
     }
     var shape = planner.shape(planned);
     long earlierBytes = planner.shape(before).usableBytes();

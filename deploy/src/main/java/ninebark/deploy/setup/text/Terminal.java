@@ -3,11 +3,34 @@ package ninebark.deploy.setup.text;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** The terminal at which a person runs a command. */
 public final class Terminal {
+  private static final int COLUMNS = 100;
+
+  /** A quoted command counts as one word, so that it can be copied. */
+  private static final Pattern WORD = Pattern.compile("'[^']*'\\S*|\\S+");
+
   private Terminal() {}
+
+  /**
+   * Returns a label and a text in lines that fit a terminal, indented by the width of the label.
+   */
+  public static String wrap(String label, String text) {
+    var lines = new StringBuilder();
+    var line = label;
+    for (var word : WORD.matcher(text).results().map(MatchResult::group).toList()) {
+      if (line.length() > label.length() && line.length() + word.length() > COLUMNS) {
+        lines.append(line.stripTrailing()).append('\n');
+        line = " ".repeat(label.length());
+      }
+      line += word + " ";
+    }
+    return lines + line.stripTrailing() + "\n";
+  }
 
   /** Returns false in scripts and services. */
   @SuppressWarnings("SystemConsoleNull") // Since JDK 25, there is no console without a terminal.

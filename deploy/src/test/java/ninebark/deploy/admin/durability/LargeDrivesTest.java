@@ -13,8 +13,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import ninebark.deploy.admin.disk.ChangePreview;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
+import ninebark.deploy.setup.plan.Planning;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.AllBuckets;
 import ninebark.metadata.fixture.MemoryIndex;
@@ -30,6 +32,8 @@ import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.planner.DurabilityConfig;
+import ninebark.storagenode.planner.GroupBytes;
+import ninebark.storagenode.planner.StorePlanner;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -96,6 +100,17 @@ class LargeDrivesTest {
     assertThat(Files.readString(page).contains(rows))
         .as("DISKS.md lacks these rows; renew it with -Dninebark.reference=write:%n%s", rows)
         .isTrue();
+  }
+
+  @Test
+  void a_preview_also_shows_the_lower_nines_of_short_parts() throws Exception {
+    var planning = new Planning(new MemoryIndex(), CONFIG, StorePlanner.Kind.SERVER);
+    var hardDisks = drives(8, DeviceClass.HDD, 20);
+    var flash = drives(8, DeviceClass.FLASH, 2);
+    assertThat(ChangePreview.of(planning, hardDisks, flash, GroupBytes.NONE).text())
+        .containsPattern(
+            "Before: .* 11\\.\\d nines with full drives \\(10\\.\\d with parts of 8 MiB")
+        .containsPattern("After: .* nines with full drives\\.");
   }
 
   private RepairConfig repair = CONFIG.repair();
@@ -290,13 +305,12 @@ class LargeDrivesTest {
   void a_single_core_limits_the_rate_until_one_is_measured() throws Exception {
     var map = drives(14, DeviceClass.HDD, 16);
     coreCount = 1;
-    assertThat(filled(map, 80).view().text(false)).contains("at 70 MB/s (assumed)");
+    assertThat(filled(map, 80).view().text(false)).contains("at 40 MB/s (assumed)");
     measure(90);
     assertThat(filled(map, 80).view().text(false)).contains("at 90 MB/s (measured)");
   }
 
   private double nines(ClusterMap map) {
-    var sentence = filled(map, 80).sentences().apply("STANDARD");
-    return Double.parseDouble(sentence.split(" ", -1)[1]);
+    return filled(map, 80).status().figures().orElseThrow().nines();
   }
 }

@@ -103,8 +103,15 @@ class SpaceBreakdownTest {
     assertThat(view().notes()).isEmpty();
     measuredCount = 2;
     lacksHoles = true;
-    assertThat(parts()).isEqualTo(Map.of("objects", 133L, "parity", 66L));
+    assertThat(parts()).isEqualTo(Map.of("objects", 200L));
     assertThat(view().text()).contains("leaves out 1 disk", "cannot punch holes");
+  }
+
+  @Test
+  void the_padding_of_deleted_data_is_no_object() {
+    lengths = Map.of();
+    garbageBytes = 200 * MB - 3_000;
+    assertThat(parts()).isEqualTo(Map.of("deleted", 300L));
   }
 
   private Map<String, Long> parts() {

@@ -67,6 +67,7 @@ class StatusEvaluationTest {
   private final Map<GroupId, Set<ShardSet>> missing = new HashMap<>();
   private Replicas replicas = new Replicas.Single(IndexMirrors.State.COMPLETE, Optional.empty());
   private Instant oldestUnverified = NOW;
+  private Links links = Links.NONE;
   private boolean disksMaySleep;
   private Optional<Duration> slowScrub = Optional.empty();
   private boolean isBackgroundLeader = true;
@@ -204,12 +205,17 @@ class StatusEvaluationTest {
         new DiskRestorations().of(map, disks, 0),
         hasLocalDisks,
         nodesOffline,
+        links,
         classes,
         replicas,
         Optional.empty(),
         isBackgroundLeader,
         work,
         trouble);
+  }
+
+  private static String details(StatusView view) {
+    return StatusReport.of(view, true);
   }
 
   private static List<String> azsThatMayFail(StatusEvaluation now) {
@@ -299,12 +305,15 @@ class StatusEvaluationTest {
                 Finding.Level.WARNING,
                 "disk /mnt/d3 (/dev/sdd1, serial WD-3) is offline: its folder is gone or no longer"
                     + " mounted; 1 more drive may fail without data loss",
-                "mount it again; to replace the drive: 'ninebark disk replace /mnt/d3'"));
-    assertThat(
-            StatusReport.of(
-                StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty(), Optional.empty())))
+                "mount it again; to replace the drive: 'ninebark disk replace /mnt/d3'",
+                "DISK_FAULTY",
+                "/mnt/d3 (/dev/sdd1, serial WD-3)"));
+    assertThat(details(StatusView.of(ENDPOINT, now, Optional.empty(), Optional.empty())))
         .containsPattern("any 2 of 8 +1 +work")
-        .contains("7 of 8 disks are online", "S3 requests are answered at " + ENDPOINT + ".")
+        .containsPattern("/mnt/d3 +OFFLINE .* /dev/sdd1 WD-3")
+        .contains(
+            "1 more drive now; any 2 of 8 drives when the store is healthy",
+            "S3 requests are answered at " + ENDPOINT + ".")
         .doesNotContainIgnoringCase("node")
         .doesNotContain("az-", "AZ");
     lost.add(place.disk());
@@ -318,10 +327,16 @@ class StatusEvaluationTest {
   }
 
   @Test
-  void while_a_returned_disk_gets_its_shards_back_fewer_disks_may_fail() {
+  void while_a_returned_disk_gets_its_shards_back_the_store_warns_if_fewer_disks_may_fail() {
     hasLocalDisks = true;
-    handoffDisks.put(0, places.get(1).disk());
+    add(8);
+    handoffDisks.put(0, places.get(8).disk());
     assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
+
+    // Without a spare disk, a disk of the group has taken a second shard.
+    handoffDisks.put(0, places.get(1).disk());
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.WARNING);
+    assertThat(evaluated().headline()).contains("survive only 1 of the usual 2 drive failures");
     assertThat(evaluated().kinds().get(StripeKind.of(SCHEME)).remainingRedundancy()).isEqualTo(1);
   }
 
@@ -352,7 +367,9 @@ class StatusEvaluationTest {
             new Finding(
                 Finding.Level.WARNING,
                 "AZ az-2 with 2 nodes is offline: connection refused",
-                "bring it back; if it will not return, run 'ninebark node fail' for each of node-1, node-5"));
+                "bring it back; if it will not return, run 'ninebark node fail' for each of node-1, node-5",
+                "AZ_OFFLINE",
+                "az-2"));
 
     lost.addAll(List.of(places.get(1).disk(), places.get(5).disk()));
     waitsForDisks = false;
@@ -412,6 +429,7 @@ class StatusEvaluationTest {
         Map.of(),
         false,
         nodesOffline,
+        links,
         List.of(new ConfiguredClass("STANDARD", kind, kind, groups.size(), Optional.empty())),
         replicas,
         Optional.empty(),
@@ -432,9 +450,7 @@ class StatusEvaluationTest {
     IntStream.range(0, 100).forEach(node -> nodesOffline.put("node-" + 3 * node, "refused"));
 
     var now = StatusEvaluation.of(threeAzs(300, 24, 70));
-    var report =
-        StatusReport.of(
-            StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty(), Optional.empty()));
+    var report = details(StatusView.of(ENDPOINT, now, Optional.empty(), Optional.empty()));
 
     assertThat(now.findings()).filteredOn(it -> it.what().contains("is offline")).hasSize(1);
     assertThat(report.lines()).hasSizeLessThan(60);
@@ -451,6 +467,44 @@ class StatusEvaluationTest {
     assertThat(azsThatMayFail(now)).isEmpty();
     missing.put(GROUP, Set.of(ShardSet.of(0)));
     assertThat(azsThatMayFail(evaluated())).containsExactly("az-1");
+  }
+
+  @Test
+  void two_gaps_are_critical_only_if_they_belong_to_one_stripe() {
+    missing.put(GROUP, Set.of(ShardSet.of(0), ShardSet.of(2)));
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.WARNING);
+    missing.put(GROUP, Set.of(ShardSet.of(0, 2)));
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.CRITICAL);
+  }
+
+  @Test
+  void a_machine_counts_as_lost_only_if_no_other_machine_reaches_it() {
+    offline(0);
+    offline(1);
+    var withoutWitness = evaluated();
+    assertThat(withoutWitness.health()).isEqualTo(Finding.Level.CRITICAL);
+    links =
+        new Links(
+            List.of(
+                new Links.Link("node-2", "node-1", Optional.empty(), 9),
+                new Links.Link("node-3", "node-1", Optional.of(1L), 9)));
+    var now = withoutWitness.next(snapshot());
+    assertThat(now.headline()).startsWith("WARNING: the link between node-1 and node-2");
+    assertThat(now.findings().toString())
+        .contains("node-0 is offline")
+        .doesNotContain("node-1 is offline");
+  }
+
+  @Test
+  void two_replicas_without_a_link_need_the_third() {
+    IntStream.rangeClosed(1, 3)
+        .forEach(at -> replica("node-" + at, "az-" + at, at == 3, Duration.ZERO));
+    links =
+        new Links(
+            List.of(
+                new Links.Link("node-2", "node-1", Optional.empty(), 9),
+                new Links.Link("node-3", "node-1", Optional.of(1L), 9)));
+    assertThat(azsThatMayFail(evaluated())).containsExactly("az-1", "az-2", "az-4");
   }
 
   @Test
@@ -561,12 +615,16 @@ class StatusEvaluationTest {
 
   @Test
   void failed_requests_and_a_full_index_are_reported() {
-    trouble =
-        only(
-            all -> all.requests = Optional.of(new RequestFailures.Recent(3, "a table is damaged")));
-    assertThat(evaluated().headline())
-        .startsWith("CRITICAL: 3 requests failed")
-        .contains("a table");
+    for (boolean isLasting : List.of(false, true)) {
+      trouble =
+          only(
+              all ->
+                  all.requests =
+                      Optional.of(new RequestFailures.Recent(3, "a table is damaged", isLasting)));
+      assertThat(evaluated().headline())
+          .startsWith(isLasting ? "CRITICAL" : "WARNING")
+          .contains("3 requests failed", "a table");
+    }
     trouble = only(all -> all.indexShortage = Optional.of("no room"));
     assertThat(evaluated().headline()).isEqualTo("CRITICAL: nothing can be stored: no room");
   }
@@ -653,8 +711,24 @@ class StatusEvaluationTest {
                         new QuotaUse(Quota.Scope.BUCKET, "half", 50, quota, 90, quota),
                         new QuotaUse(Quota.Scope.BUCKET, "large", 91, quota, 0, Optional.empty()),
                         new QuotaUse(Quota.Scope.ACCOUNT, "123", 0, Optional.empty(), 100, quota)));
-    assertThat(evaluated().headline())
-        .contains("account 123 uses 100 % of its quota; 1 other quota is more than 90 % full");
+    assertThat(evaluated().findings())
+        .extracting(Finding::what)
+        .containsExactly(
+            "account 123 uses 100 % of its quota", "bucket large uses 91 % of its quota");
+  }
+
+  @Test
+  void the_last_of_many_full_quotas_counts_those_that_are_not_named() {
+    var quotas = new ArrayList<QuotaUse>();
+    for (var name : "abcdefg".split("")) {
+      quotas.add(
+          new QuotaUse(Quota.Scope.BUCKET, name, 95, Optional.of(100L), 0, Optional.empty()));
+    }
+    trouble = only(all -> all.quotas = quotas);
+    assertThat(evaluated().findings())
+        .extracting(Finding::what)
+        .hasSize(5)
+        .endsWith("bucket e uses 95 % of its quota; 2 other quotas are more than 90 % full");
   }
 
   private static Optional<Partition> partition(long number, String... ids) {
@@ -804,9 +878,7 @@ class StatusEvaluationTest {
                             SplitLimits.DEFAULT)));
     replica("index-1", "az-1", true, Duration.ZERO);
     var now = evaluated();
-    assertThat(
-            StatusReport.of(
-                StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty(), Optional.empty())))
+    assertThat(details(StatusView.of(ENDPOINT, now, Optional.empty(), Optional.empty())))
         .containsPattern("2 +9 +9 B +12000/s +index-1");
     assertThat(now.headline())
         .contains("partition 2 of the index has a hot key")
@@ -904,7 +976,7 @@ class StatusEvaluationTest {
         new Replicas.Single(
             new IndexMirrors.State(2 - mirrorCount, true, true, ids.subList(1, 1 + mirrorCount)),
             Optional.empty());
-    var view = StatusView.of("", evaluated(), Links.NONE, Optional.empty(), Optional.empty());
+    var view = StatusView.of("", evaluated(), Optional.empty(), Optional.empty());
     assertThat(view.classes().getFirst().tolerance().orElseThrow().remainingRedundancy())
         .isEqualTo(mayFail);
     assertThat(view.health()).isEqualTo(health);
@@ -938,7 +1010,7 @@ class StatusEvaluationTest {
     assertThat(evaluated().kinds().values())
         .extracting(snapshot().dataFolders()::remainingRedundancy)
         .containsExactly(mayFail);
-    var view = StatusView.of("", evaluated(), Links.NONE, Optional.empty(), Optional.empty());
+    var view = StatusView.of("", evaluated(), Optional.empty(), Optional.empty());
     var shown = view.classes().getFirst().tolerance().orElseThrow();
     int whenHealthy = silentHours == 0 ? mayFail : 2;
     assertThat(shown.usual()).isEqualTo(whenHealthy);
@@ -983,14 +1055,13 @@ class StatusEvaluationTest {
     offline(1);
     replica("index-1", "az-1", true, Duration.ZERO);
     var json =
-        AdminJson.write(
-            StatusView.of(ENDPOINT, evaluated(), Links.NONE, Optional.empty(), Optional.empty()));
-    assertThat(StatusReport.of(AdminJson.read(json, StatusView.class)))
+        AdminJson.write(StatusView.of(ENDPOINT, evaluated(), Optional.empty(), Optional.empty()));
+    assertThat(details(AdminJson.read(json, StatusView.class)))
         .startsWith("CRITICAL: ")
         .contains("-> mount it again; to replace the drive: 'ninebark disk replace 00000000'")
         .contains("-> start it; if it will not return, replace it", "'ninebark node fail node-1'")
         .containsPattern("STANDARD +RS\\(6,2\\) +0 of 2 +work")
-        .containsPattern("node-1 +az-2 +OFFLINE +0 of 1")
+        .containsPattern("node-1:\\S+ +OFFLINE")
         .containsPattern("az-3 +fail for some objects in RS\\(6,2\\) +continue")
         .containsPattern("index-1 +az-1 +leader +online");
   }
@@ -1003,8 +1074,7 @@ class StatusEvaluationTest {
             .build()
             .readTree(
                 AdminJson.write(
-                    StatusView.of(
-                        ENDPOINT, evaluated(), Links.NONE, Optional.empty(), Optional.empty())));
+                    StatusView.of(ENDPOINT, evaluated(), Optional.empty(), Optional.empty())));
     assertThat(status.get("health").asString()).isEqualTo("warning");
     assertThat(status.get("headline").asString()).contains("is offline");
     assertThat(status.get("findings").get(0).get("level").asString()).isEqualTo("warning");
@@ -1028,9 +1098,7 @@ class StatusEvaluationTest {
                                 13.29, 8.47, Optional.of("only a second site"), Optional.empty())),
                         Set.of(),
                         Optional.empty()));
-    assertThat(
-            StatusReport.of(
-                StatusView.of("", evaluated(), Links.NONE, Optional.empty(), Optional.empty())))
+    assertThat(details(StatusView.of("", evaluated(), Optional.empty(), Optional.empty())))
         .startsWith("OK")
         .contains(
             "a failed drive takes about 26 h to rebuild",
@@ -1056,6 +1124,7 @@ class StatusEvaluationTest {
     assertThat(UsableSpace.of(evaluated().snapshot(), kind)).isEqualTo(6 * 20);
     handoffDisks.put(1, places.getFirst().disk());
     assertThat(UsableSpace.of(evaluated().snapshot(), kind)).isEqualTo(6 * 10);
+    assertThat(UsableSpace.whenHealthy(snapshot(), kind)).contains(6 * 20L);
     is(0, DiskState.FULL, 99);
     assertThat(UsableSpace.of(evaluated().snapshot(), kind)).isZero();
   }
@@ -1081,5 +1150,21 @@ class StatusEvaluationTest {
             what -> assertThat(what).contains("node-2, because its index drive is full"),
             what -> assertThat(what).startsWith("machine node-0 or the link"),
             what -> assertThat(what).startsWith("disk").contains("of node-1"));
+  }
+
+  @Test
+  void a_healthy_server_lists_its_drives_in_their_natural_order_on_one_screen() {
+    hasLocalDisks = true;
+    for (int at = 0; at < 8; at++) {
+      var folder = "/mnt/d" + (12 - at);
+      places.set(
+          at, places.get(at).withDrive(new Drive(folder, folder, "/dev/sd" + at, "WD-" + at)));
+    }
+    var report =
+        StatusReport.of(
+            StatusView.of(ENDPOINT, evaluated(), Optional.empty(), Optional.empty()), false);
+    assertThat(report)
+        .containsSubsequence("/mnt/d5", "/mnt/d9", "/mnt/d10", "/mnt/d12", "any 2 of 8 drives");
+    assertThat(report.lines()).hasSizeLessThan(24).allMatch(line -> line.length() <= 100);
   }
 }

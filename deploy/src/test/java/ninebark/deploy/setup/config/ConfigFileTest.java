@@ -210,7 +210,8 @@ class ConfigFileTest {
                     "bad.yaml"))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("bad.yaml")
-        .hasMessageContaining("listn: unknown key, expected one of accounts, admin, audit, classes")
+        .hasMessageContaining(
+            "listn: unknown key, expected one of accounts, admin, alerts, audit, classes")
         .hasMessageContaining("listen: found 'nowhere', expected HOST:PORT")
         .hasMessageContaining("topology: found '16', expected keys and values")
         .hasMessageContaining("garbage-collection.grace: found '-1 s', expected a duration")

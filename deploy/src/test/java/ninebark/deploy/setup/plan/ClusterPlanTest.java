@@ -4,21 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import ninebark.deploy.admin.disk.Addition;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.erasure.Scheme;
-import ninebark.gateway.s3.backend.StorageClasses;
-import ninebark.metadata.ObjectLock;
-import ninebark.metadata.lifecycle.RemoteClasses;
+import ninebark.metadata.Index;
+import ninebark.metadata.Ledger;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
@@ -112,6 +112,33 @@ class ClusterPlanTest {
   }
 
   @Test
+  void further_disks_and_their_preview_keep_the_codes_of_stored_data() throws Exception {
+    var config = withDisks(14);
+    var disks = ClusterPlan.imaginaryDisks(DiskFolders.layout(config));
+    var map = ClusterPlan.first(CLUSTER, disks.subList(0, 8), config);
+    var grown = PlannedStore.planned(Relocation.add(map, disks));
+    var totals =
+        new Ledger.Totals(
+            map.groups().stream()
+                .map(group -> new Ledger.GroupTotal(group.id(), 1, 1, 1L << 30, 0, 0))
+                .toList(),
+            List.of());
+    var index =
+        (Index)
+            Proxy.newProxyInstance(
+                Index.class.getClassLoader(), new Class<?>[] {Index.class}, (_, _, _) -> totals);
+    var planning = new Planning(index, config, StorePlanner.Kind.SERVER);
+
+    var next = planning.plan(map, grown);
+
+    assertThat(next.disks()).hasSize(14);
+    assertThat(next.codes()).isEqualTo(map.codes());
+    assertThat(planning.plan(next, next).codes()).as("after a restart").isEqualTo(map.codes());
+    assertThat(planning.planner().offer(next)).isPresent();
+    assertThat(Addition.of(planning, map, grown).preview().reencodedBytes()).isZero();
+  }
+
+  @Test
   void sixteen_disks_in_four_azs_offer_every_class_of_the_defaults() throws Exception {
     var config = NinebarkConfig.DEFAULT;
     var map = mapOf(config);
@@ -119,61 +146,7 @@ class ClusterPlanTest {
     assertThat(map.groups())
         .extracting(group -> group.scheme())
         .contains(Scheme.rs(6, 2), Scheme.rs(10, 4));
-    var codes =
-        "  RS(6,2), after a day RS(10,4), survives any 2 drives, or 1 node, or 1 AZ on 16 drives";
-    assertThat(
-            ClusterPlan.sentences(
-                map,
-                ClusterPlan.classes(map, config),
-                false,
-                Integer.MAX_VALUE,
-                _ -> Optional.empty()))
-        .containsExactly(
-            "STANDARD, REDUCED_REDUNDANCY, INTELLIGENT_TIERING, STANDARD_IA, ONEZONE_IA, GLACIER_IR:",
-            codes + ".",
-            "GLACIER, DEEP_ARCHIVE:",
-            codes + "; data is compressed.");
-  }
-
-  @Test
-  void no_code_and_no_durability_is_claimed_for_a_remote_tier() throws Exception {
-    var config = NinebarkConfig.DEFAULT;
-    var map = mapOf(config);
-    var tiers =
-        new RemoteClasses() {
-          @Override
-          public Set<String> names() {
-            return Set.of("COLD", "GLACIER_IR", "REMOVED");
-          }
-
-          @Override
-          public boolean isRemote(String storageClass) {
-            return Set.of("COLD", "GLACIER_IR").contains(storageClass);
-          }
-
-          @Override
-          public boolean takes(String storageClass, ObjectLock lock) {
-            return isRemote(storageClass);
-          }
-
-          @Override
-          public boolean takesLocked(String storageClass) {
-            return false;
-          }
-
-          @Override
-          public void refresh() {}
-        };
-    var classes = new StorageClasses(ClusterPlan.classes(map, config).configured(), tiers);
-
-    assertThat(
-            ClusterPlan.sentences(
-                map, classes, false, Integer.MAX_VALUE, _ -> Optional.of("Many nines.")))
-        .startsWith(
-            "STANDARD, REDUCED_REDUNDANCY, INTELLIGENT_TIERING, STANDARD_IA, ONEZONE_IA, REMOVED:")
-        .endsWith(
-            "GLACIER_IR, COLD:",
-            "  The provider of a remote tier has the only copy of the data that was moved there.");
+    assertThat(ClusterPlan.unusedDisks(map, ClusterPlan.classes(map, config))).isEmpty();
   }
 
   private static final String MEDIA =

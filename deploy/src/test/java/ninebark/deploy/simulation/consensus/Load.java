@@ -105,7 +105,8 @@ final class Load {
   private void exchangeDemand(Machine machine, Index index) {
     try {
       var voters = IndexVoters.connect(schedule.everyServer, Schedule.TRANSPORT);
-      new DemandExchange(index, voters.client(), schedule.founders::peers, machine.id).start();
+      new DemandExchange(index, voters.client(), schedule.founders::peers, machine.id, () -> {})
+          .start();
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }

@@ -3,7 +3,6 @@ package ninebark.gateway.access.identities;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -41,6 +40,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.StoreClock;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.background.Activity;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -405,12 +405,8 @@ public final class Identities
     if (change.documents.isEmpty()) {
       return change.result;
     }
-    try {
-      writer.acquire(client, 1);
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted before the identities were changed");
-    }
+    Interruptibly.await(
+        () -> writer.acquire(client, 1), "interrupted before the identities were changed");
     try {
       for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
         if (base.epoch() != epoch()) {

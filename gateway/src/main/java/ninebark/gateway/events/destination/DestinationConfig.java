@@ -172,6 +172,12 @@ public record DestinationConfig(
    * it.
    */
   SSLContext tls() throws IOException, GeneralSecurityException {
+    return tls(authority);
+  }
+
+  /** Works like {@link #tls()}, for the authority in a PEM file or else the public authorities. */
+  public static SSLContext tls(Optional<Path> authority)
+      throws IOException, GeneralSecurityException {
     var context = SSLContext.getInstance("TLS");
     var trust =
         authority.isPresent()

@@ -1,6 +1,5 @@
 package ninebark.gateway.protocol.digest;
 
-import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
@@ -12,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.erasure.checksum.Sha256;
-import ninebark.erasure.md5.Md5Stream;
 import ninebark.metadata.Checksum;
 import ninebark.metadata.Checksum.Algorithm;
 import ninebark.metadata.ETag;
@@ -20,9 +18,8 @@ import ninebark.storagenode.Uninterruptibly;
 
 /**
  * Computes all digests of one body together, piece by piece, while each piece is in the CPU cache.
- * MD5 and SHA-256 cost more than everything else that happens to a body. MD5 may run in the vector
- * lanes of another thread; this thread then computes SHA-256. If MD5 needs this thread, the SHA-256
- * of a large body gets its own thread, given more than one core.
+ * MD5 and SHA-256 cost more than everything else that happens to a body. So the SHA-256 of a large
+ * body gets its own thread, given more than one core.
  *
  * <p>Threads: one.
  */
@@ -42,7 +39,7 @@ public final class BodyDigests implements AutoCloseable {
 
   private static final boolean MANY_CORES = Runtime.getRuntime().availableProcessors() > 1;
 
-  private final Md5Stream md5;
+  private final MessageDigest md5 = JdkDigests.md5();
   private final Optional<MessageDigest> sha256;
   private final boolean sha256Async;
   private final Map<Algorithm, ChecksumStream> checksums = new EnumMap<>(Algorithm.class);
@@ -56,7 +53,7 @@ public final class BodyDigests implements AutoCloseable {
    * @param length length of the body
    * @param signed true if the signature covers the SHA-256 of the body
    */
-  public BodyDigests(Md5.Source md5, long length, boolean signed, Set<Algorithm> algorithms) {
+  public BodyDigests(long length, boolean signed, Set<Algorithm> algorithms) {
     // One SHA-256 serves both the signature and a SHA-256 checksum, and MD5 is always computed.
     boolean needsSha256 = signed || algorithms.contains(Algorithm.SHA256);
     this.sha256 = needsSha256 ? Optional.of(Sha256.start()) : Optional.empty();
@@ -66,9 +63,7 @@ public final class BodyDigests implements AutoCloseable {
         checksums.put(algorithm, ChecksumStream.start(algorithm));
       }
     }
-    this.md5 = md5.open(length);
-    this.sha256Async =
-        needsSha256 && MANY_CORES && length >= ASYNC_BODY_BYTES && !this.md5.isAsynchronous();
+    this.sha256Async = needsSha256 && MANY_CORES && length >= ASYNC_BODY_BYTES;
   }
 
   /** Adds the remaining bytes without moving the buffer's position. */
@@ -82,25 +77,16 @@ public final class BodyDigests implements AutoCloseable {
    * must not change them until {@link #await} returns.
    */
   public void updateAsync(ByteBuffer bytes) {
-    boolean md5Async = md5.isAsynchronous();
     boolean async = sha256Async && bytes.remaining() >= ASYNC_PIECE_BYTES;
-    if (md5Async) {
-      md5.submit(MemorySegment.ofBuffer(bytes));
-    }
     if (async) {
       var piece = bytes.duplicate();
       asyncSha256 =
           Optional.of(Thread.ofVirtual().name("sha-256").start(() -> sha256.get().update(piece)));
     }
-    if (md5Async && sha256.isEmpty() && checksums.isEmpty()) {
-      return;
-    }
     var view = bytes.duplicate();
     while (view.hasRemaining()) {
       var heap = copyBuffer(view);
-      if (!md5Async) {
-        md5.update(heap.duplicate());
-      }
+      md5.update(heap.duplicate());
       if (sha256.isPresent() && !async) {
         sha256.get().update(heap.duplicate());
       }
@@ -128,7 +114,6 @@ public final class BodyDigests implements AutoCloseable {
 
   /** Waits until no digest reads the caller's bytes any more. */
   public void await() {
-    md5.await();
     asyncSha256.ifPresent(Uninterruptibly::join);
     asyncSha256 = Optional.empty();
   }
@@ -154,11 +139,9 @@ public final class BodyDigests implements AutoCloseable {
         algorithm, Checksum.Kind.FULL_OBJECT, Base64.getEncoder().encodeToString(value));
   }
 
-  /** Waits until no digest reads the caller's bytes, and frees the vector lane of the MD5. */
   @Override
   public void close() {
-    asyncSha256.ifPresent(Uninterruptibly::join);
-    md5.close();
+    await();
   }
 
   /**

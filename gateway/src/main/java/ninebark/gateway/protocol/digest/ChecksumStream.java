@@ -28,7 +28,7 @@ public sealed interface ChecksumStream {
       case CRC32 -> new Cyclic(Crc.CRC32.start());
       case CRC32C -> new Cyclic(Crc.CRC32C.start());
       case CRC64NVME -> new Cyclic(Crc.CRC64NVME.start());
-      case MD5 -> new Hash(Md5.jdk());
+      case MD5 -> new Hash(JdkDigests.md5());
       case SHA1 -> new Hash(JdkDigests.sha1());
       case SHA256 -> new Hash(Sha256.start());
       case SHA512 -> new Hash(JdkDigests.sha512());

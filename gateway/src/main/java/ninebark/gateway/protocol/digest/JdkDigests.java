@@ -4,14 +4,14 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /** Creates the JDK's digests by cloning, which avoids a provider look-up for each. */
-final class JdkDigests {
+public final class JdkDigests {
   private static final MessageDigest MD5 = create("MD5");
   private static final MessageDigest SHA1 = create("SHA-1");
   private static final MessageDigest SHA512 = create("SHA-512");
 
   private JdkDigests() {}
 
-  static MessageDigest md5() {
+  public static MessageDigest md5() {
     return copy(MD5);
   }
 

@@ -135,17 +135,6 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
     return check(bucket, settings, true);
   }
 
-  /**
-   * Gives a bucket a setting that it lacks.
-   *
-   * @param document as {@link #read} returns it
-   * @return why the new store has a different setting
-   */
-  public Optional<Omission> copy(String bucket, BucketSetting setting, String document)
-      throws IOException, InterruptedException {
-    return check(new Place(bucket, setting), document, true);
-  }
-
   /** Returns the differences between the settings in both stores. */
   public List<Omission> compare(String bucket) throws IOException, InterruptedException {
     return check(bucket, OF_ALL_STORES, false);

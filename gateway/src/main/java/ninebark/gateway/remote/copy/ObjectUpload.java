@@ -12,15 +12,11 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.s3.parameter.ImportHeaders;
 
 /**
- * Writes objects to a store: short ones with one request, long ones in parts. Threads: safe.
+ * Writes long objects to a store in parts. Threads: safe.
  *
  * @param mark the header that says why the copies are made; empty for stores that do not know it
  */
 public record ObjectUpload(S3Client to, Headers mark) {
-  /** Objects up to this size are sent with one request. */
-  private static final long PART_BYTES = 64L << 20;
-
-  private static final long MAX_PARTS = 10_000;
 
   /** Reads a range of an object. */
   @FunctionalInterface
@@ -28,7 +24,7 @@ public record ObjectUpload(S3Client to, Headers mark) {
     /**
      * Returns the body of a request.
      *
-     * @param start first byte; a multiple of 1 MiB if the caller does not choose the size of parts
+     * @param start first byte
      * @param end byte after the last one
      */
     BodyPublisher read(long start, long end);
@@ -37,28 +33,6 @@ public record ObjectUpload(S3Client to, Headers mark) {
   /** Returns a body that is read from a stream. */
   public static BodyPublisher stream(Supplier<InputStream> open, long bytes) {
     return bytes == 0 ? BodyPublishers.noBody() : new StreamedBody(open, bytes);
-  }
-
-  /**
-   * Writes an object.
-   *
-   * @param attributes headers with its metadata
-   * @param identity headers that {@link ImportHeaders} describes; empty for other stores
-   */
-  public void put(String path, Headers attributes, Headers identity, long bytes, Source source)
-      throws IOException, InterruptedException {
-    if (bytes <= PART_BYTES) {
-      var _ =
-          to.send(
-              "PUT",
-              path,
-              mark.and(identity).and(attributes),
-              () -> source.read(0, bytes),
-              BodyHandlers.discarding());
-      return;
-    }
-    long blocks = Math.ceilDiv(Math.ceilDiv(bytes, MAX_PARTS), 1 << 20);
-    putParts(path, attributes, identity, bytes, Math.max(PART_BYTES, blocks * (1 << 20)), source);
   }
 
   /** Writes an object in parts of this size, of which the last one may be shorter. */

@@ -2,7 +2,6 @@ package ninebark.gateway.remote.copy;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +10,7 @@ import ninebark.gateway.client.ListedVersion;
 import ninebark.gateway.client.S3Client;
 import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.message.Headers;
+import ninebark.storagenode.Interruptibly;
 
 /**
  * Reads a range of an object from the old store. If the connection breaks or stands still, it
@@ -91,8 +91,7 @@ public final class SourceStream extends InputStream {
           throw broken;
         }
       } catch (InterruptedException stopped) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException("stopped");
+        throw Interruptibly.failure("stopped");
       }
     }
     return -1;

@@ -31,9 +31,6 @@ public final class VersionCopier {
    */
   public static final int MAX_BUFFERED_BYTES = 64 << 10;
 
-  /** Memory for the copy of one version, of any size: buffers of two connections, and its bytes. */
-  public static final int COPY_KIB = 64 + 4 * (MAX_BUFFERED_BYTES >> 10);
-
   /** The most bytes of one PUT request. */
   private static final long MAX_PUT_BYTES = 5L << 30;
 

@@ -2,10 +2,10 @@ package ninebark.gateway.remote.replication;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import ninebark.gateway.remote.copy.Throttle;
+import ninebark.storagenode.Interruptibly;
 
 /**
  * The body of a request with one encoded record and its bytes, which are read while they are sent.
@@ -59,12 +59,7 @@ final class RecordStream extends InputStream {
     }
     int count = Math.min(length, window.remaining());
     window.get(into, at, count);
-    try {
-      throttle.await(count);
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the server is stopping");
-    }
+    Interruptibly.await(() -> throttle.await(count), "the server is stopping");
     return count;
   }
 

@@ -160,7 +160,8 @@ public record Verification(
         hasFailed || !last.get().isEqual()
             ? within(busy.multipliedBy(RETRY_FACTOR), MIN_RETRY)
             : within(busy.multipliedBy(PAUSE_FACTOR), activity.isResting() ? MAX_PAUSE : MIN_PAUSE);
-    return Duration.between(last.get().saved, now).abs().compareTo(pause) >= 0;
+    var since = pause.equals(MAX_PAUSE) ? activity.forSchedule(last.get().saved) : last.get().saved;
+    return Duration.between(since, now).abs().compareTo(pause) >= 0;
   }
 
   private static Duration within(Duration pause, Duration least) {

@@ -10,7 +10,6 @@ import ninebark.gateway.access.Accounts;
 import ninebark.gateway.access.PrincipalNames;
 import ninebark.gateway.events.destination.Destinations;
 import ninebark.gateway.http.error.S3Error;
-import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.protocol.document.BucketDocuments;
 import ninebark.gateway.protocol.document.DefaultStorageClass;
 import ninebark.gateway.record.BucketLogs;
@@ -54,7 +53,6 @@ public record Backend(
     PrincipalNames principals,
     AccountSettings accountSettings,
     ResourceAuthorizer authorizer,
-    Md5.Source md5,
     LongSupplier contentIds,
     Supplier<UploadId> uploadIds,
     DayLength lifecycleDay,
@@ -89,7 +87,6 @@ public record Backend(
         principals,
         accountSettings,
         authorizer,
-        md5,
         contentIds,
         uploadIds,
         lifecycleDay,

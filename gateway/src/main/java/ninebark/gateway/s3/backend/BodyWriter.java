@@ -176,7 +176,7 @@ public record BodyWriter(Backend backend) {
       throws IOException {
     var bytes = new byte[length];
     var buffer = ByteBuffer.wrap(bytes);
-    try (var digests = new BodyDigests(backend.md5(), length, signed, algorithms)) {
+    try (var digests = new BodyDigests(length, signed, algorithms)) {
       transfer(
           source,
           OptionalLong.of(length),
@@ -210,7 +210,7 @@ public record BodyWriter(Backend backend) {
     var kinds = backend.storageClasses().available(storageClass);
     try (StripeWriter writer =
             backend.stripes().write(owner, kinds.kind(), kinds.longTermKind(), length);
-        var digests = new BodyDigests(backend.md5(), maxLength, signed, computed)) {
+        var digests = new BodyDigests(maxLength, signed, computed)) {
       source.onIdle(writer::pause);
       long stored =
           transfer(

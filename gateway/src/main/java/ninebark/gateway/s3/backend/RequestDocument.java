@@ -47,7 +47,7 @@ public final class RequestDocument {
     }
     long length = payload.decodedLength().orElse(0);
     boolean signed = payload.signedSha256().isPresent();
-    try (var digests = new BodyDigests(backend.md5(), length, signed, clientDigests.toCompute())) {
+    try (var digests = new BodyDigests(length, signed, clientDigests.toCompute())) {
       var bytes = new ByteArrayOutputStream();
       var source = payload.source();
       for (var piece = source.next(); piece.hasRemaining(); piece = source.next()) {

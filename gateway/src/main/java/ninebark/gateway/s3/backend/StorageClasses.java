@@ -3,9 +3,11 @@ package ninebark.gateway.s3.backend;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -106,6 +108,17 @@ public record StorageClasses(Supplier<Map<String, StorageClass>> source, RemoteC
     schemes.forEach(
         (name, scheme) -> byName.put(name, new StorageClass.Available(scheme, Optional.empty())));
     return new StorageClasses(byName);
+  }
+
+  /** Returns the schemes with which the available classes store uploads. */
+  public List<Scheme> uploadSchemes() {
+    var schemes = new ArrayList<Scheme>();
+    for (var one : configured().values()) {
+      if (one instanceof StorageClass.Available available) {
+        schemes.add(available.kind().scheme());
+      }
+    }
+    return schemes;
   }
 
   /** Returns how the available classes store data that is older than a day. */

@@ -60,7 +60,7 @@ record Column(String name, Type type, Function<Row, Optional<?>> value) {
   static List<Column> of(InventoryDocument inventory) {
     var columns = new ArrayList<Column>();
     columns.add(text("Bucket", row -> Optional.of(row.bucket())));
-    columns.add(text("Key", row -> Optional.of(keyOf(row.entry()))));
+    columns.add(text("Key", row -> Optional.of(row.entry().key())));
     if (inventory.withVersions()) {
       columns.add(text("VersionId", row -> Optional.of(versionOf(row.entry()))));
       columns.add(new Column("IsLatest", Type.FLAG, row -> Optional.of(isLatest(row.entry()))));
@@ -127,14 +127,6 @@ record Column(String name, Type type, Function<Row, Optional<?>> value) {
     return names.stream().anyMatch(name -> name.startsWith(ObjectEncryption.CUSTOMER))
         ? "SSE-C"
         : names.contains(ObjectEncryption.KMS_KEY) ? "SSE-KMS" : "SSE-S3";
-  }
-
-  private static String keyOf(Entry entry) {
-    return switch (entry) {
-      case Entry.Version version -> version.key();
-      case Entry.DeleteMarker marker -> marker.key();
-      case Entry.CommonPrefix(var prefix) -> prefix;
-    };
   }
 
   private static String versionOf(Entry entry) {

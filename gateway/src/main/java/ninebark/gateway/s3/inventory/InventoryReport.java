@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import ninebark.gateway.protocol.digest.Md5;
+import ninebark.gateway.protocol.digest.JdkDigests;
 import ninebark.gateway.protocol.document.InventoryDocument;
 import ninebark.gateway.protocol.document.InventoryDocument.Format;
 import ninebark.metadata.Bucket;
@@ -190,7 +190,7 @@ public final class InventoryReport {
   }
 
   private static String md5(Path file) throws IOException {
-    var digest = Md5.jdk();
+    var digest = JdkDigests.md5();
     try (var in = new DigestInputStream(Files.newInputStream(file), digest)) {
       var _ = in.transferTo(OutputStream.nullOutputStream());
     }

@@ -13,7 +13,7 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.digest.Checksums;
-import ninebark.gateway.protocol.digest.Md5;
+import ninebark.gateway.protocol.digest.JdkDigests;
 import ninebark.gateway.protocol.request.Conditions;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
@@ -277,7 +277,7 @@ record CompleteMultipartUpload(Backend backend) implements Operation {
 
   /** Returns the MD5 of all parts' MD5s, followed by the number of parts. */
   private static ETag etag(List<PartInfo> parts) {
-    var digest = Md5.jdk();
+    var digest = JdkDigests.md5();
     for (var part : parts) {
       digest.update(HexFormat.of().parseHex(part.etag().value()));
     }

@@ -1,7 +1,6 @@
 package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -49,6 +48,7 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionListing.Position;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 
 /**
@@ -130,8 +130,7 @@ record RestoreVersions(Backend backend) implements Operation {
     } catch (ExecutionException failed) {
       throw new IOException(Failures.describe(failed.getCause()), failed.getCause());
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while versions were listed");
+      throw Interruptibly.failure("interrupted while versions were listed");
     }
   }
 

@@ -67,8 +67,8 @@ record MergedListing(
 
   private Listing merge(Page old, Page here) {
     var byName = new TreeMap<String, Listing.Entry>(MergedListing::compare);
-    old.entries().forEach(entry -> byName.put(name(entry), entry));
-    here.entries().forEach(entry -> byName.put(name(entry), entry));
+    old.entries().forEach(entry -> byName.put(entry.key(), entry));
+    here.entries().forEach(entry -> byName.put(entry.key(), entry));
     // Behind the end of one page, entries may be missing.
     var end =
         old.end().isPresent() && here.end().isPresent()
@@ -80,20 +80,13 @@ record MergedListing(
       return new Listing(List.copyOf(complete.values()), end, complete.size());
     }
     var page = complete.values().stream().limit(query.limit()).toList();
-    return new Listing(page, Optional.of(name(page.getLast())), complete.size());
+    return new Listing(page, Optional.of(page.getLast().key()), complete.size());
   }
 
   /** Compares names by their UTF-8 bytes, as S3 sorts them. */
   private static int compare(String one, String other) {
     return Arrays.compareUnsigned(
         one.getBytes(StandardCharsets.UTF_8), other.getBytes(StandardCharsets.UTF_8));
-  }
-
-  private static String name(Listing.Entry entry) {
-    return switch (entry) {
-      case Listing.Entry.Key key -> key.key();
-      case Listing.Entry.CommonPrefix(var prefix) -> prefix;
-    };
   }
 
   private Page originPage(String prefix, String delimiter, String after) throws IOException {
@@ -113,7 +106,7 @@ record MergedListing(
     return new Page(
         entries,
         isTruncated
-            ? entries.stream().map(MergedListing::name).max(MergedListing::compare)
+            ? entries.stream().map(Listing.Entry::key).max(MergedListing::compare)
             : Optional.empty());
   }
 

@@ -1,7 +1,6 @@
 package ninebark.gateway.s3.origin;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +33,7 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.rows.RecoveryRecordFormat;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairShares;
+import ninebark.storagenode.Interruptibly;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -124,8 +124,7 @@ public final class ObjectFetcher implements AutoCloseable {
         default -> throw new IllegalStateException(failed.getCause());
       }
     } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the server is stopping");
+      throw Interruptibly.failure("the server is stopping");
     }
   }
 

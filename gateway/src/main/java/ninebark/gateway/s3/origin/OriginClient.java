@@ -4,7 +4,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -41,6 +40,7 @@ import ninebark.metadata.ETag;
 import ninebark.metadata.Header;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Tag;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trust.AuthorityTrust;
@@ -439,8 +439,7 @@ final class OriginClient {
         throw unavailable("%d requests have not ended".formatted(MAX_REQUESTS));
       }
     } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the server is stopping");
+      throw Interruptibly.failure("the server is stopping");
     }
   }
 

@@ -12,6 +12,7 @@ import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.protocol.document.BucketDocuments;
 import ninebark.gateway.protocol.document.BucketEncryption;
 import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
@@ -28,7 +29,6 @@ import ninebark.metadata.VersionId;
 /** The origins of all buckets that have one. Threads: safe. */
 public final class Origins {
   private static final int MARKERS_PER_COMMAND = 1_000;
-  private static final int BUCKETS_PAGE = 100;
 
   private final Index index;
   private final BucketDocuments documents;
@@ -116,18 +116,11 @@ public final class Origins {
 
   /** Encrypts the access keys of all origins under the newest version of the root key. */
   public void sealAgain() throws IOException {
-    Optional<BucketId> after = Optional.empty();
-    List<Bucket> page;
-    do {
-      page =
-          index.query(new Query.ListBucketsWithDocument(DocumentName.ORIGIN, after, BUCKETS_PAGE));
-      for (var bucket : page) {
-        after = Optional.of(bucket.id());
-        boolean _ =
-            DocumentUpdate.apply(
-                index, bucket, DocumentName.ORIGIN, stored -> stored.map(this::sealedAgain));
-      }
-    } while (page.size() == BUCKETS_PAGE);
+    for (var bucket : AllBuckets.withDocument(index, DocumentName.ORIGIN)) {
+      boolean _ =
+          DocumentUpdate.apply(
+              index, bucket, DocumentName.ORIGIN, stored -> stored.map(this::sealedAgain));
+    }
   }
 
   private String sealedAgain(String text) {
@@ -178,10 +171,7 @@ public final class Origins {
   }
 
   Bucket bucket(BucketId id) throws IOException {
-    return index.query(new Query.ListAllBuckets(id, 1)).stream()
-        .filter(bucket -> bucket.id().equals(id))
-        .findFirst()
-        .orElseThrow(S3Error.NO_SUCH_BUCKET::exception);
+    return AllBuckets.find(index, id).orElseThrow(S3Error.NO_SUCH_BUCKET::exception);
   }
 
   static ObjectInfo info(Bucket bucket, ObjectKey key, OriginClient.Found found) {

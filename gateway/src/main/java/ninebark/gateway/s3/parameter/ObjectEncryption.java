@@ -13,7 +13,7 @@ import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.digest.BodyDigests;
-import ninebark.gateway.protocol.digest.Md5;
+import ninebark.gateway.protocol.digest.JdkDigests;
 import ninebark.gateway.protocol.document.BucketEncryption;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Backend;
@@ -311,7 +311,7 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
       throw S3Error.INVALID_ARGUMENT.because(
           "The secret key was invalid for the specified algorithm.");
     }
-    var computed = Base64.getEncoder().encodeToString(Md5.jdk().digest(bytes.get()));
+    var computed = Base64.getEncoder().encodeToString(JdkDigests.md5().digest(bytes.get()));
     if (md5.isEmpty() || !isEqual(md5.get(), computed)) {
       throw S3Error.INVALID_ARGUMENT.because(
           "The calculated MD5 hash of the key did not match the hash that was provided.");
@@ -357,7 +357,7 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
     if (secret.isEmpty()) {
       return body.etag();
     }
-    var digest = Md5.jdk();
+    var digest = JdkDigests.md5();
     digest.update(secret.get());
     return new ETag(
         HexFormat.of().formatHex(digest.digest(body.md5Hex().getBytes(StandardCharsets.US_ASCII))));

@@ -1,9 +1,6 @@
 package ninebark.gateway.s3.parameter;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
-import java.util.zip.CRC32C;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.s3.S3Request;
@@ -12,6 +9,7 @@ import ninebark.metadata.PartInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.Upload;
 import ninebark.metadata.UploadId;
+import ninebark.storagenode.BlockChecksums;
 
 /** Parameters shared by the operations on one multipart upload. */
 public final class RequestedUpload {
@@ -34,9 +32,7 @@ public final class RequestedUpload {
   public static UploadId issue(S3Request request, UploadId random) {
     var start = random.value().substring(0, RANDOM_DIGITS);
     var text = start + request.bucket().id().value() + "/" + request.key().value();
-    var checksum = new CRC32C();
-    checksum.update(text.getBytes(StandardCharsets.UTF_8));
-    return new UploadId(start + HexFormat.of().toHexDigits((int) checksum.getValue()));
+    return new UploadId(start + BlockChecksums.hexCrc(text));
   }
 
   /** Returns true if an id is that of an upload to the requested key, which may have ended. */

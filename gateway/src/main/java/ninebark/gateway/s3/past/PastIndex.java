@@ -127,7 +127,7 @@ public record PastIndex(Index index, Instant moment, ClusterClock clock)
       // The key itself comes before all others that begin with it.
       var page = index.query(new Query.ListVersions(bucket, key.value(), "", position, PAGE));
       for (var entry : page.entries()) {
-        if (!keyOf(entry).equals(key.value())) {
+        if (!entry.key().equals(key.value())) {
           return Optional.empty();
         }
         if (existed(past, entry)) {
@@ -139,14 +139,6 @@ public record PastIndex(Index index, Instant moment, ClusterClock clock)
       position = page.resumeAfter();
     } while (position.isPresent());
     return Optional.empty();
-  }
-
-  static String keyOf(Entry entry) {
-    return switch (entry) {
-      case Entry.Version version -> version.key();
-      case Entry.DeleteMarker marker -> marker.key();
-      case Entry.CommonPrefix(var prefix) -> prefix;
-    };
   }
 
   static boolean existed(PastVersions past, Entry entry) {

@@ -75,7 +75,7 @@ final class PastListing {
       rows += page.entries().size();
       position = page.resumeAfter();
       for (var entry : page.entries()) {
-        var key = PastIndex.keyOf(entry);
+        var key = entry.key();
         if (!key.equals(reading)) {
           reading = key;
           past.beginKey();
@@ -86,7 +86,7 @@ final class PastListing {
         decided = key;
         if (entry instanceof Entry.Version version) {
           if (entries.size() == list.limit()) {
-            return new Listing(entries, Optional.of(nameOf(entries.getLast())), rows);
+            return new Listing(entries, Optional.of(entries.getLast().key()), rows);
           }
           var prefix = commonPrefix(key);
           if (prefix.isPresent()) {
@@ -107,13 +107,6 @@ final class PastListing {
         return new Listing(entries, Optional.of(decided), rows);
       }
     }
-  }
-
-  private static String nameOf(Listing.Entry entry) {
-    return switch (entry) {
-      case Listing.Entry.Key object -> object.key();
-      case Listing.Entry.CommonPrefix(var prefix) -> prefix;
-    };
   }
 
   private static Listing.Entry object(Entry.Version version) {

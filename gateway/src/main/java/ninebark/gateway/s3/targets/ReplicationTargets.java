@@ -12,6 +12,7 @@ import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.document.ReplicationDocument;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.DocumentName;
@@ -27,8 +28,6 @@ import ninebark.storagenode.failure.Failures;
 public final class ReplicationTargets {
   private static final DocumentName DOCUMENT = DocumentName.of("ninebark-replication-targets");
   private static final String ROOT = "Targets";
-
-  private static final int BUCKETS_PAGE = 100;
 
   private final Index index;
   private final SecretBox secrets;
@@ -162,15 +161,9 @@ public final class ReplicationTargets {
 
   /** Encrypts the access keys of all targets under the newest version of the root key. */
   public void sealAgain() throws IOException {
-    Optional<BucketId> after = Optional.empty();
-    List<Bucket> page;
-    do {
-      page = index.query(new Query.ListBucketsWithDocument(DOCUMENT, after, BUCKETS_PAGE));
-      for (var bucket : page) {
-        after = Optional.of(bucket.id());
-        boolean _ = DocumentUpdate.apply(index, bucket, DOCUMENT, stored -> format(parse(stored)));
-      }
-    } while (page.size() == BUCKETS_PAGE);
+    for (var bucket : AllBuckets.withDocument(index, DOCUMENT)) {
+      boolean _ = DocumentUpdate.apply(index, bucket, DOCUMENT, stored -> format(parse(stored)));
+    }
   }
 
   private Optional<String> format(List<ReplicationTarget> targets) {

@@ -97,16 +97,6 @@ public record VersionStatuses(
     }
   }
 
-  /** Returns how many of these versions have the status FAILED now. */
-  public int countFailed(List<VersionName> versions) throws IOException {
-    int failed = 0;
-    for (var version : versions) {
-      failed +=
-          find(version).flatMap(VersionState::object).filter(this::hasFailed).isPresent() ? 1 : 0;
-    }
-    return failed;
-  }
-
   public boolean hasFailed(ObjectInfo version) {
     return ReplicationMark.find(version, arn).filter(ReplicationMark::hasFailed).isPresent();
   }

@@ -1,7 +1,6 @@
 package ninebark.gateway.s3.watch;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,6 +26,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairShares;
+import ninebark.storagenode.Interruptibly;
 
 /**
  * Clients that watch the changes of buckets. Each has a thread, which reads the change feed.
@@ -136,8 +136,7 @@ public final class ChangeWatches implements AutoCloseable {
             new Watch(request, watched, rule, metadata, out, ChangePosition.end(feeds))
                 .run(feeds, start);
           } catch (InterruptedException stopping) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("the server is stopping");
+            throw Interruptibly.failure("the server is stopping");
           }
         },
         () -> watches.release(account, 1));

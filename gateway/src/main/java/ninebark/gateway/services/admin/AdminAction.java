@@ -23,6 +23,8 @@ public enum AdminAction {
    */
   MANAGE_ORIGINS("ManageOrigins"),
 
+  /** Adds, removes and tests the receivers of alerts. The server then sends requests there. */
+  MANAGE_ALERTS("ManageAlerts"),
   /** Adds users with given access keys, groups and policies, and thus any rights. */
   IMPORT_IDENTITIES("ImportIdentities"),
 

@@ -2,7 +2,6 @@ package ninebark.gateway.services.admin;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -34,6 +33,7 @@ import ninebark.gateway.record.audit.AuditEvent;
 import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.record.audit.AuditRules;
 import ninebark.gateway.record.audit.AuditedCall;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
@@ -320,8 +320,7 @@ public final class AdminServer implements HttpService {
       }
       return endpoint.handler().handle(request);
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the store woke up");
+      throw Interruptibly.failure("interrupted while the store woke up");
     }
   }
 

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.erasure.checksum.Sha256;
@@ -69,8 +70,10 @@ public final class Console implements HttpService {
   private static final String SESSION = PREFIX + "session";
   private static final String RIGHTS = PREFIX + "rights";
   private static final String LINK = PREFIX + "link";
+  private static final String DOWNLOAD = PREFIX + "download";
   private static final String OPENID = PREFIX + "openid";
   private static final String JSON = "application/json";
+  private static final String UNSIGNED = "UNSIGNED-PAYLOAD";
   private static final String S3 = "s3";
   private static final Set<String> SERVICES =
       Set.of(S3, "iam", "sts", "kms", "organizations", AdminAuthorizer.SERVICE);
@@ -138,7 +141,7 @@ public final class Console implements HttpService {
   /** Decides accesses that were not requested yet, so that the page offers only what is allowed. */
   public interface Rights {
     boolean isAllowed(
-        Principal.Authenticated principal,
+        Principal principal,
         RequestOrigin origin,
         String action,
         Optional<String> bucket,
@@ -222,6 +225,7 @@ public final class Console implements HttpService {
         case SESSION -> serveSession(exchange);
         case RIGHTS -> serveRights(exchange);
         case LINK -> serveLink(exchange);
+        case DOWNLOAD -> serveDownload(exchange);
         default -> forward(exchange, path.substring(PREFIX.length()));
       }
     } catch (S3Exception refused) {
@@ -240,11 +244,7 @@ public final class Console implements HttpService {
           Headers.EMPTY);
     } catch (RuntimeException | Error unexpected) {
       LOG.error("console: internal error", unexpected);
-      if (exchange.isResponded()) {
-        exchange.abort();
-      } else {
-        respond(exchange, 500, new Failure("internal error"), Headers.EMPTY);
-      }
+      respond(exchange, 500, new Failure("internal error"), Headers.EMPTY);
     }
   }
 
@@ -276,18 +276,11 @@ public final class Console implements HttpService {
    * A person who is logged in.
    *
    * @param user ARN
-   * @param ownsStore true if admin endpoints may be allowed
    * @param port of the S3 listener
    * @param s3Path the path below which a proxy offers S3; empty if it has none
    */
   private record View(
-      String user,
-      String account,
-      boolean ownsStore,
-      String region,
-      int port,
-      String s3Path,
-      Instant expires) {}
+      String user, String account, String region, int port, String s3Path, Instant expires) {}
 
   private record Credential(String name, String secret, String code) {}
 
@@ -330,7 +323,6 @@ public final class Console implements HttpService {
             new View(
                 principal.caller().arn(),
                 principal.displayName(),
-                gateway.identities().ownsStore(principal.account()),
                 gateway.region(),
                 gateway.port(),
                 gateway.prefixes().s3().orElse(""),
@@ -427,9 +419,10 @@ public final class Console implements HttpService {
 
   /**
    * @param bucket empty for actions that concern no bucket
-   * @param key empty for actions on buckets
+   * @param key the prefix of a listing; empty for other actions on buckets
+   * @param isAnonymous true to ask for a client without a login instead of the user
    */
-  private record Right(String action, String bucket, String key) {}
+  private record Right(String action, String bucket, String key, boolean isAnonymous) {}
 
   private record RightsQuery(List<Right> rights) {}
 
@@ -443,15 +436,17 @@ public final class Console implements HttpService {
     }
     var allowed = new ArrayList<Boolean>();
     for (var right : query.rights()) {
+      boolean isForAdmin = right.action().startsWith(AdminAuthorizer.SERVICE + ":");
       allowed.add(
-          gateway
-              .rights()
-              .isAllowed(
-                  principal,
-                  origin(exchange),
-                  right.action(),
-                  Optional.of(right.bucket()).filter(name -> !name.isEmpty()),
-                  right.key()));
+          (!isForAdmin || gateway.identities().ownsStore(principal.account()))
+              && gateway
+                  .rights()
+                  .isAllowed(
+                      right.isAnonymous() ? new Principal.Anonymous() : principal,
+                      origin(exchange),
+                      right.action(),
+                      Optional.of(right.bucket()).filter(name -> !name.isEmpty()),
+                      right.key()));
     }
     respond(exchange, 200, allowed, Headers.EMPTY);
   }
@@ -520,6 +515,36 @@ public final class Console implements HttpService {
     respond(exchange, 200, new Link(server + path + "?" + signed, key.expires()), Headers.EMPTY);
   }
 
+  private void serveDownload(Exchange exchange) throws IOException {
+    var session = new AtomicReference<>(credentials(exchange));
+    var client = principal(session.get()).client();
+    exchange.chargeToUser(client.account(), client.user());
+    FolderDownload.Requests requests =
+        (target, headers, body) -> {
+          var now = gateway.clock().instant();
+          sessions
+              .renewed(session.get(), now)
+              .flatMap(cookie -> sessions.open(cookie, now))
+              .ifPresent(session::set);
+          var signed = signed(exchange, headers, S3, session.get(), target, UNSIGNED, now);
+          var response = exchange.subrequest(gateway.requests(), target, signed, body);
+          if (response.status() >= 400) {
+            // The end of the session ends the download, whereas a denied object is only left out.
+            var _ = principal(session.get());
+          }
+          return response;
+        };
+    var type = Headers.builder().add("content-type", "application/octet-stream").build();
+    new FolderDownload(
+            exchange, requests, query(exchange.target()), safe(type, false, Optional.empty()))
+        .send(gateway.clock().instant());
+  }
+
+  private static QueryParameters query(Target target) {
+    return QueryParameters.parse(target.query(), MAX_QUERY_PARAMETERS)
+        .orElseThrow(S3Error.INVALID_URI::exception);
+  }
+
   /** Returns the connection of a request, on which policies can set conditions. */
   static RequestOrigin origin(Exchange exchange) {
     return new RequestOrigin(
@@ -543,13 +568,12 @@ public final class Console implements HttpService {
     }
     var credentials = credentials(exchange);
     var now = gateway.clock().instant();
-    var target = new Target(slash < 0 ? "/" : path.substring(slash), exchange.target().query());
-    var query =
-        QueryParameters.parse(target.query(), MAX_QUERY_PARAMETERS)
-            .orElseThrow(S3Error.INVALID_URI::exception);
+    // Browsers would resolve the keys "." and "..", so the page encodes the slash before them.
+    var rest = slash < 0 ? "/" : path.substring(slash).replaceFirst("^(/[^/%]+)%2F", "$1/");
+    var target = new Target(rest, exchange.target().query());
     boolean isForAdmin = service.equals(AdminAuthorizer.SERVICE);
     var body = exchange.body();
-    var hash = "UNSIGNED-PAYLOAD";
+    var hash = UNSIGNED;
     if (!service.equals(S3)) {
       // The signatures of other services must cover the body.
       var bytes = body(exchange);
@@ -560,7 +584,7 @@ public final class Console implements HttpService {
     boolean isHead = exchange.isHead();
     exchange.replace(
         target,
-        signed(exchange, service, credentials, target, query, hash, now),
+        signed(exchange, exchange.headers(), service, credentials, target, hash, now),
         body,
         headers -> safe(headers, isHead, renewed));
     (isForAdmin ? admin : gateway.requests()).serve(exchange);
@@ -568,10 +592,10 @@ public final class Console implements HttpService {
 
   private Headers signed(
       Exchange exchange,
+      Headers sent,
       String service,
       Credentials credentials,
       Target target,
-      QueryParameters query,
       String hash,
       Instant now) {
     var signed =
@@ -583,7 +607,6 @@ public final class Console implements HttpService {
       signed.add(AdminAuthorizer.COMMAND_HEADER, processId + "." + UUID.randomUUID());
     }
     var others = Headers.builder();
-    var sent = exchange.headers();
     for (int at = 0; at < sent.count(); at++) {
       var name = sent.name(at);
       if (name.startsWith("x-amz-") || name.equals("content-md5")) {
@@ -595,7 +618,7 @@ public final class Console implements HttpService {
       }
     }
     return new Signer(credentials.accessKeyId(), credentials.secret(), gateway.region(), service)
-        .sign(exchange.method(), target.path(), query, signed.build(), hash, now)
+        .sign(exchange.method(), target.path(), query(target), signed.build(), hash, now)
         .headers()
         .and(others.build());
   }
@@ -661,6 +684,11 @@ public final class Console implements HttpService {
   }
 
   private static void respond(Exchange exchange, int status, Object view, Headers more) {
+    if (exchange.isResponded()) {
+      // Only a closed connection can report a failure in the middle of a response.
+      exchange.abort();
+      return;
+    }
     exchange.respond(
         new ResponseHead(
             status,

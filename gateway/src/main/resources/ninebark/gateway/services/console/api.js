@@ -121,6 +121,7 @@ export function tagsOf(text) {
 export function pathOf(bucket, key = '') {
   const hasDots = key.split('/').some(segment => segment === '.' || segment === '..');
   const encoded = encodeURIComponent(key);
+  if (key === '.' || key === '..') return `/${encodeURIComponent(bucket)}%2F${key}`;
   return `/${encodeURIComponent(bucket)}${key && '/'}${hasDots ? encoded : encoded.replaceAll('%2F', '/')}`;
 }
 
@@ -219,13 +220,21 @@ export const logIn = (name, secret, code) => own('session', 'POST', {name, secre
 export const logOut = () => own('session', 'DELETE');
 
 /**
- * Returns for each access whether the user may perform it: may(['s3:CreateBucket'],
- * ['s3:PutObject', 'photos', 'cat.jpg']). Use it to leave out what would be refused.
+ * Returns for each control whether the user has all rights that its requests need: may(['s3:CreateBucket'],
+ * [['s3:GetObjectVersion', 's3:PutObject'], 'photos', 'cat.jpg']). For a listing, the key is its prefix.
  */
-export function may(...accesses) {
-  const rights = accesses.map(([action, bucket = '', key = '']) => ({action, bucket, key}));
-  return own('rights', 'POST', {rights});
+export async function may(...controls) {
+  const needed = controls.map(([actions, bucket = '', key = '']) => [actions].flat().map(action => ({action, bucket, key})));
+  const answers = await own('rights', 'POST', {rights: needed.flat()});
+  return needed.map(rights => answers.splice(0, rights.length).every(Boolean));
 }
+
+/** Returns true if a client without a login may read an object. */
+export const isPublic = async (bucket, key) => (await own('rights', 'POST', {rights: [{action: 's3:GetObject', bucket, key, isAnonymous: true}]}))[0];
+
+/** Returns the address of the S3 endpoint that the user has last entered, or else a guess. */
+export const endpointOf = ({s3Path, port}) =>
+  localStorage.getItem('endpoint') ?? (s3Path ? location.origin + s3Path : `${location.protocol}//${location.hostname}:${port}`);
 
 /** Makes a link to an object that works without a login: {url, expires}. */
 export const makeLink = request => own('link', 'POST', request);

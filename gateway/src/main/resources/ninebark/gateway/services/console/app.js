@@ -3,6 +3,7 @@
 import {currentPage, link} from './address.js';
 import {logOut, may, session as readSession} from './api.js';
 import {Failure, Toasts, attempt, html} from './components.js';
+import {Trouble} from './disks.js';
 import Login from './login.js';
 import {pages} from './pages.js';
 import {Uploads} from './uploads.js';
@@ -67,6 +68,8 @@ function Shell({session, onLogOut}) {
         html`<a href=${link(one.id)} aria-current=${one === page ? 'page' : undefined}>${one.name}</a>`)}</nav>
       <div class="who"><span title=${session.user}>${name}</span><button class="plain" onClick=${onLogOut}>Log out</button></div>
     </header>
+    ${session.pages.some(one => one.id === 'overview')
+      && html`<${Trouble} hasHeadline=${page.hasHeadline && address.path.length === 0} except=${address.path[1]} />`}
     <main id="main" tabindex="-1"><${Page} key=${page.id} page=${page} address=${address} session=${session} /></main>
     <${Uploads} />`;
 }

@@ -1,9 +1,10 @@
 import {admin, command, may} from './api.js';
-import {Loaded, Source, State, Table, html, useData} from './components.js';
-import {ago, number, span} from './format.js';
+import {Copyable, Field, Loaded, Source, State, Table, html, useData} from './components.js';
+import {ago, number, shellWord, span} from './format.js';
 import {useState} from './preact.js';
 
 const REFRESH_SECONDS = 5;
+const EXAMPLE_ADDRESS = 'https://s3.example.org/my-backup';
 
 /** Returns a time in UTC, as `bucket rewind` takes it. */
 const utc = instant => `${new Date(instant).toISOString().slice(0, 19)}Z`;
@@ -12,10 +13,29 @@ const utc = instant => `${new Date(instant).toISOString().slice(0, 19)}Z`;
 export default function Backup() {
   const state = useData(() => admin('/backup'), [], REFRESH_SECONDS);
   return html`<div class="head"><h1>Backup</h1></div>
-    <${Loaded} from=${state}>${({backup}) => (backup ? html`<${Status} backup=${backup} /><${RestorePoints} />`
-      : html`<section class="panel"><h2>This store has no backup</h2>
-        <p class="quiet">Any S3 store can keep an encrypted copy of all objects, users and settings.
-          Run <code>ninebark backup start --to URL</code> on the server's machine. A backup cannot be started or stopped with an access key, so a stolen key cannot turn it off.</p></section>`)}<//>`;
+    <${Loaded} from=${state}>${({backup}) => (backup ? html`<${Status} backup=${backup} /><${RestorePoints} />` : html`<${Preparation} />`)}<//>`;
+}
+
+/** Prepares the commands that start a backup. Nothing of this form is sent to the server. */
+function Preparation() {
+  const [choice, setChoice] = useState({address: '', days: '30', keyFile: '/media/usb/root.key'});
+  const field = name => ({name, value: choice[name], onInput: ({target}) => setChoice(old => ({...old, [name]: target.value}))});
+  const task = (text, line) => html`<li><p>${text}</p><${Copyable} label="Command" text=${line} /></li>`;
+  return html`<section class="panel guide"><h2>This store has no backup</h2>
+    <p>Any S3 store can keep an encrypted copy of all objects, users and settings. Create a bucket and an access key there, and turn on Object Lock if that provider offers it.</p>
+    <${Field} label="Address of that bucket" type="url" placeholder=${EXAMPLE_ADDRESS} ...${field('address')} />
+    <div class="row">
+      <${Field} label="Days to keep each restore point" type="number" min="1" ...${field('days')} />
+      <${Field} label="File for the copy of the root key" spellcheck=${false} ...${field('keyFile')} />
+    </div>
+    <p>No access key may start or stop a backup, so that a stolen key cannot turn it off. Therefore run these commands on the server's machine, each with <code>sudo</code> if you have installed a package:</p>
+    <ol class="tasks">
+      ${task("Enter the provider's access key.", 'aws configure --profile backup')}
+      ${task(html`Save the root key apart from both stores. <strong>Without it, you cannot restore the backup.</strong>`, `ninebark keys root backup ${shellWord(choice.keyFile.trim())}`)}
+      ${task('Start the backup. This page then shows its state.',
+        `ninebark backup start --to ${shellWord(choice.address.trim() || EXAMPLE_ADDRESS)} --to-profile backup --keep ${Math.max(1, Math.round(choice.days))}d`)}
+    </ol>
+  </section>`;
 }
 
 function Status({backup}) {

@@ -29,6 +29,10 @@ export default function Settings({bucket}) {
 
 function Versioning({bucket, mayChange}) {
   const state = useData(async () => valueOf(parse(await settingOf(bucket, '', {versioning: ''})), 'Status'), [bucket]);
+  const isRequired = useData(async () => {
+    const [mayReadLock, mayReadTargets] = await may(['s3:GetBucketObjectLockConfiguration', bucket], ['s3:GetReplicationConfiguration', bucket]);
+    return Boolean((mayReadLock && await settingOf(bucket, '', {'object-lock': ''})) || (mayReadTargets && await settingOf(bucket, '', {replication: ''})));
+  }, [bucket]).data;
   const save = async ({status}) => {
     await putDocument(bucket, '', {versioning: ''}, `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`);
     toast('Saved');
@@ -39,7 +43,8 @@ function Versioning({bucket, mayChange}) {
       : status === 'Suspended' ? 'New changes keep no old versions. Those from before are still there.'
       : 'Deleted and overwritten objects are lost at once.'}</p>
     ${mayChange && status !== 'Enabled' && html`<p class="quiet">You can keep old versions. ${VERSIONS_NEED_SPACE}</p>`}
-    ${mayChange && html`<${Form} submit=${status === 'Enabled' ? 'Stop keeping versions' : 'Keep old versions'} onSubmit=${save}>
+    ${isRequired && html`<p class="quiet">This cannot be turned off, because the bucket has Object Lock or is replicated.</p>`}
+    ${mayChange && isRequired === false && html`<${Form} submit=${status === 'Enabled' ? 'Stop keeping versions' : 'Keep old versions'} onSubmit=${save}>
       <input type="hidden" name="status" value=${status === 'Enabled' ? 'Suspended' : 'Enabled'} /><//>`}`}<//>
   </section>`;
 }
@@ -89,10 +94,10 @@ function PublicAccess({bucket, mayChange}) {
 
 const DOCUMENTS = [
   {
-    name: 'Policy', query: 'policy', right: 's3:GetBucketPolicy', hint: 'Who may do what in this bucket, as JSON.',
+    name: 'Policy', query: 'policy', right: 's3:GetBucketPolicy', hint: 'Who may do what in this bucket, as JSON. To make a folder public, open it and choose Publish.',
     example: bucket => JSON.stringify({
       Version: '2012-10-17',
-      Statement: [{Effect: 'Allow', Principal: '*', Action: 's3:GetObject', Resource: `arn:aws:s3:::${bucket}/public/*`}],
+      Statement: [{Effect: 'Deny', Principal: '*', Action: 's3:DeleteObject*', Resource: `arn:aws:s3:::${bucket}/archive/*`}],
     }, undefined, 2),
   },
   {
@@ -151,8 +156,12 @@ function Document({bucket, of: {name, query, hint, example}, mayChange}) {
 
 function Remove({bucket}) {
   const [isAsked, setAsked] = useState(false);
+  const hasContent = useData(async () => {
+    const [mayListVersions, mayList] = await may(['s3:ListBucketVersions', bucket], ['s3:ListBucket', bucket]);
+    return (mayListVersions || mayList) && (await settingOf(bucket, '', {versions: mayListVersions ? '' : undefined, 'max-keys': 1, 'encoding-type': 'url'})).includes('<Key>');
+  }, [bucket]).data;
   return html`<section class="panel"><div class="head"><div><h2>Delete bucket</h2><p class="quiet">The bucket must be empty, and must not contain old versions either.</p></div>
-      <button onClick=${() => setAsked(true)}>Delete bucket</button></div>
+      ${hasContent === false && html`<button onClick=${() => setAsked(true)}>Delete bucket</button>`}</div>
     ${isAsked && html`<${Confirm} title="Delete bucket" action="Delete" onClose=${() => setAsked(false)} onConfirm=${async () => {
       await s3(bucket, '', {method: 'DELETE'});
       toast('Deleted');

@@ -26,6 +26,8 @@ const VIEWS = {
 };
 
 function Bucket({bucket, query, session}) {
+  const [withDeleted, setWithDeleted] = useState(false);
+  const folder = query.prefix?.slice(0, query.prefix.lastIndexOf('/') + 1) ?? '';
   const allowed = useData(async () => {
     const rights = Object.values(VIEWS).flatMap(view => view.rights);
     const answers = await may(...rights.map(right => [right, bucket]));
@@ -36,7 +38,7 @@ function Bucket({bucket, query, session}) {
     <${Tabs} label="Views of the bucket" current=${tab} tabs=${{objects: 'Objects', ...Object.fromEntries((allowed.data ?? []).map(id => [id, VIEWS[id].name]))}}
       href=${id => link('buckets', [bucket], id === 'objects' ? {} : {tab: id})} />
     ${tab === 'objects'
-      ? html`<${Objects} key=${bucket} bucket=${bucket} prefix=${query.prefix ?? ''} />`
+      ? html`<${Objects} key=${folder} bucket=${bucket} prefix=${folder} session=${session} withDeleted=${withDeleted} setWithDeleted=${setWithDeleted} />`
       : html`<${VIEWS[tab].component} bucket=${bucket} session=${session} />`}`;
 }
 
@@ -82,6 +84,7 @@ function OpenByName() {
 }
 
 function Create({onClose}) {
+  const [mayKeep, mayLock] = useData(() => may(['s3:PutBucketVersioning'], [['s3:PutBucketVersioning', 's3:PutBucketObjectLockConfiguration']])).data ?? [];
   const create = async ({name, versioning, lock}) => {
     await s3(name, '', {method: 'PUT', headers: lock ? {'x-amz-bucket-object-lock-enabled': 'true'} : {}});
     if (versioning && !lock) {
@@ -97,9 +100,9 @@ function Create({onClose}) {
       <${Field} label="Name" name="name" required autofocus minlength="3" maxlength="63" spellcheck=${false}
         pattern="[a-z0-9][a-z0-9.\\-]+[a-z0-9]" title="3 to 63 lower-case letters, digits, dots and hyphens"
         hint="Lower-case letters, digits, dots and hyphens." />
-      <${Check} name="versioning" label="Keep old versions, so that deleted and overwritten objects can be restored" />
-      <small class="below-check">${VERSIONS_NEED_SPACE}</small>
-      <${Check} name="lock" label="Allow locks (Object Lock) that protect versions against deletion; this needs versioning and cannot be turned off later" />
+      ${mayKeep && html`<${Check} name="versioning" label="Keep old versions, so that deleted and overwritten objects can be restored" />
+      <small class="below-check">${VERSIONS_NEED_SPACE}</small>`}
+      ${mayLock && html`<${Check} name="lock" label="Allow locks (Object Lock) that protect versions against deletion; this needs versioning and cannot be turned off later" />`}
     <//>
   <//>`;
 }

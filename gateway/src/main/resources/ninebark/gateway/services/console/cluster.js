@@ -1,35 +1,37 @@
 import {admin, command, may} from './api.js';
 import {Check, Confirm, Dialog, Field, Form, Loaded, Meter, Source, State, Table, attempt, html, toast, useData} from './components.js';
+import {ReplaceLink, diskName, isEmpty, isReleased, meaning, readDisks, serial, stateOf} from './disks.js';
 import {ago, bytes, count, number, percent, span, time} from './format.js';
 import {Headline, levelOf, namesOf} from './overview.js';
 import {useRef, useState} from './preact.js';
+import ReplaceDrive from './replace-drive.js';
 
 const REFRESH_SECONDS = 2;
 const MIN_OBSERVED_MILLIS = 10_000;
-const REPLACED = 'its drive is being replaced';
-const CLOSING = 'its files are being closed, so that its drive can be replaced';
-const OCCUPIED = 'the file system in its place has files; a new disk needs an empty one';
 
 /** The folder of a disk that a server without named drives has created itself. */
 const OWN_FOLDER = /\/disks\/[^/]+\/disk-\d+$/;
+const hasDrives = disks => disks.some(disk => disk.drive.folder && !OWN_FOLDER.test(disk.drive.folder));
 
 /** The disks, in a cluster by zone and node, with their state, what their loss would mean, and the work that goes on. */
-export default function Cluster() {
+export default function Cluster({path: [view, id], query}) {
+  return view === 'replace' ? html`<${ReplaceDrive} key=${id} id=${id} hasBegun=${'begun' in query} />` : html`<${AllDisks} />`;
+}
+
+function AllDisks() {
   const [dialog, setDialog] = useState();
   const rights = useData(() => may(['ninebark:ManageDisks'], ['ninebark:ManageBackgroundWork']));
   const [mayManage, mayWork] = rights.data ?? [];
   const state = useData(async () => {
-    const [status, list, scrub] = await Promise.all([admin('/status'), admin('/disks'), admin('/scrub')]);
-    const moves = new Map(list.disks.map(disk => [disk.disk, disk]));
-    const down = new Set(status.nodes.filter(node => node.error).map(node => node.node));
-    return {status, list, scrub, disks: status.disks.map(disk => ({...moves.get(disk.disk), ...disk, isNodeDown: down.has(disk.node)}))};
+    const [disks, scrub] = await Promise.all([readDisks(), admin('/scrub')]);
+    return {...disks, scrub};
   }, [], REFRESH_SECONDS);
   const close = () => { setDialog(); state.reload(); };
   return html`<${Loaded} from=${state}>${({status, list, scrub, disks}) => html`
     <${Headline} status=${status} />
     <section class="stack">
       <div class="head"><h2>${status.hasLocalDisks ? 'Disks' : 'Disks by availability zone'}</h2>
-        ${mayManage && html`<button onClick=${() => setDialog({add: true})}>${status.hasLocalDisks ? 'Add a disk' : 'Add disks'}</button>`}</div>
+        ${mayManage && html`<button onClick=${() => setDialog({add: true})}>${!status.hasLocalDisks ? 'Add disks' : hasDrives(disks) ? 'How to add a drive' : 'Add a disk'}</button>`}</div>
       ${status.hasLocalDisks
         ? html`<section class="panel" aria-label="Disks"><div class="disks">${disks.map(disk => html`<${Tile} key=${disk.disk} disk=${disk} isLocal onOpen=${setDialog} />`)}</div></section>`
         : html`<div class="zones">${status.azs.map(zone => html`<${Zone} key=${zone.az} zone=${zone} nodes=${status.nodes.filter(node => node.az === zone.az)}
@@ -45,7 +47,7 @@ export default function Cluster() {
       ${status.links.length > 0 && html`<${Links} links=${status.links} />`}
       ${status.index.partitions.length > 0 && html`<${Partitions} partitions=${status.index.partitions} />`}
     </div>
-    ${dialog?.add && html`<${Add} status=${status} hasDrives=${disks.some(disk => disk.drive.folder && !OWN_FOLDER.test(disk.drive.folder))} onClose=${close} />`}
+    ${dialog?.add && html`<${Add} status=${status} hasDrives=${hasDrives(disks)} onClose=${close} />`}
     ${dialog?.disk && html`<${Disk} disk=${disks.find(disk => disk.disk === dialog.disk)} isLocal=${status.hasLocalDisks} mayManage=${mayManage} onChange=${state.reload} onClose=${close} />`}
     ${dialog?.node && html`<${Node} name=${dialog.node} disks=${disks.filter(disk => disk.node === dialog.node)} mayManage=${mayManage} onChange=${state.reload} onClose=${close} />`}
   `}<//>`;
@@ -70,32 +72,12 @@ function Zone({zone, nodes, disks, onOpen}) {
   </section>`;
 }
 
-const isReleased = disk => [CLOSING, REPLACED, OCCUPIED].includes(disk.fault);
-const isEmpty = disk => !disk.groups && !disk.departingGroups && !disk.heldBytes;
-
-/** Returns the state of a disk in a few words, and how much it matters. */
-function stateOf(disk) {
-  // Nothing is known to be wrong with the drives of an offline node.
-  if (disk.isNodeDown) return ['none', disk.failed ? 'marked as failed' : 'unreachable'];
-  if (isReleased(disk)) return ['warning', 'being replaced'];
-  if (disk.failed) return ['critical', 'marked as failed'];
-  if (disk.state === 'offline') return ['critical', 'offline'];
-  if (disk.state === 'suspect') return ['critical', 'no writes'];
-  if (disk.state === 'full') return ['warning', 'full'];
-  if (disk.restoration) return ['warning', `restoring, ${Math.floor(percent(disk.restoration.restoredBytes, disk.restoration.expectedBytes))} %`];
-  if (disk.draining) return ['none', isEmpty(disk) ? 'drained' : 'draining'];
-  return ['ok', 'online'];
-}
-
 /** Returns the used share of a disk, such as '12 % of 7.3 TiB'. */
 function fill({usedBytes, capacityBytes}) {
   if (!capacityBytes) return 'size unknown';
   const used = percent(usedBytes, capacityBytes);
   return `${used > 0 && used < 1 ? '< 1' : Math.round(used)} % of ${bytes(capacityBytes)}`;
 }
-
-/** Returns the name by which people know a disk: on a single server its folder, else the beginning of its id. */
-const diskName = (disk, isLocal) => isLocal && disk.drive?.folder || disk.disk.slice(0, 8);
 
 function Tile({disk, isLocal, onOpen}) {
   const [level, words] = stateOf(disk);
@@ -109,43 +91,25 @@ function Tile({disk, isLocal, onOpen}) {
 
 // One disk
 
-/** Returns the serial numbers among the names of a drive's hardware. */
-const serial = drive => drive.serial.split(';')[0].split(' + ').filter(name => !name.includes(':')).join(' + ');
-
-/** Says what the loss of a disk means, or would mean. */
-function meaning({state, failed, remainingRedundancy: left}) {
-  const isLost = state === 'offline' || failed;
-  if (left === undefined) return ['ok', 'It holds no data.'];
-  if (left < 0) return ['critical', isLost ? 'Some objects cannot be read until this disk is back.' : 'If this disk fails now, some objects become unreadable.'];
-  if (left === 0) return ['warning', `${isLost ? 'All objects can be read without it' : 'If it fails now, all objects can still be read'}, but no other disk may fail then.`];
-  return ['ok', `${isLost ? 'All objects can be read without it' : 'If it fails now, nothing is lost'}, and ${left} more ${left === 1 ? 'disk' : 'disks'} may fail after it.`];
-}
+/** Returns the reasons for which the store would refuse commands for a disk or a node now; undefined until they are known. */
+const useRefusals = select => useData(() => admin('/disks/refusals', select), [], REFRESH_SECONDS).data;
 
 function Disk({disk, isLocal, mayManage, onChange, onClose}) {
   const [asked, ask] = useState();
+  const select = {disk: disk?.disk};
+  const refusals = useRefusals(select);
   if (!disk) return html`<${Dialog} title="Disk" onClose=${onClose}><p>This disk was removed.</p><//>`;
-  const {drive, restoration, fault} = disk;
+  const {drive, fault} = disk;
   const [level, words] = stateOf(disk);
   const [risk, sentence] = meaning(disk);
-  const folder = drive.folder || 'its folder';
-  const isMounted = drive.folder && drive.folder === drive.mountPoint;
-  const select = {disk: disk.disk};
   const done = () => { ask(); onChange(); };
   const run = path => attempt(async () => { await command(path, select); await onChange(); });
-  if (asked) return html`<${asked} select=${select} name=${`disk ${diskName(disk, isLocal)}`} onClose=${done} />`;
+  if (asked) return html`<${asked} select=${select} refusals=${refusals} name=${`disk ${diskName(disk, isLocal)}`} onClose=${done} />`;
   return html`<${Dialog} title=${`Disk ${diskName(disk, isLocal)}`} onClose=${onClose}>
-    <p><${State} level=${level}><span>${words}${fault && fault !== REPLACED && `: ${fault}`}</span><//></p>
+    <p><${State} level=${level}><span>${words}${fault && disk.faultKind !== 'replaced' && `: ${fault}`}</span><//></p>
     <p class=${`notice ${risk}`}>${sentence}</p>
     ${disk.isNodeDown && html`<p>Its node ${disk.node} is offline, so there is no need to replace this drive. Start the node, or mark the whole node as failed.</p>`}
     ${disk.givenUp && html`<p>Unless this disk returns, the store begins to restore its data on other disks at ${time(disk.givenUp)}.</p>`}
-    ${fault === REPLACED && html`<div class="stack"><h3>Replace the drive now</h3><ol class="steps">
-      ${isMounted ? html`<li>Unmount <code>${folder}</code> and remove the drive${serial(drive) && ` with the serial number ${serial(drive)}`}.</li>
-        <li>Insert the new drive, create a file system on it, and mount it at <code>${folder}</code>.</li>
-        <li>Give it to the server's user, for an installed service: <code>sudo chown ninebark: ${folder}</code></li>`
-      : html`<li>Empty <code>${folder}</code>, or mount an empty file system there.</li>`}
-      <li>The store finds it by itself, and restores the data.</li></ol></div>`}
-    ${restoration && html`<div class="stack"><${Meter} label="Restored data" part=${restoration.restoredBytes} whole=${restoration.expectedBytes} />
-      <p>${bytes(restoration.restoredBytes)} of about ${bytes(restoration.expectedBytes)} are restored${restoration.secondsLeft !== undefined && `, ready in about ${span(restoration.secondsLeft)}`}. Remove no other disk until then.</p></div>`}
     ${disk.draining && !isEmpty(disk) && html`<p>${disk.heldBytes ? `${bytes(disk.heldBytes)} still to move, until about ${time(disk.drained)}.` : 'Its data has moved. The last placement groups are being changed.'}</p>`}
     <dl class="facts">
       ${!isLocal && html`<dt>place</dt><dd>${disk.node}, ${disk.az}</dd>`}
@@ -155,12 +119,11 @@ function Disk({disk, isLocal, mayManage, onChange, onClose}) {
       <dt>used</dt><dd>${disk.capacityBytes ? `${bytes(disk.usedBytes)} of ${bytes(disk.capacityBytes)}` : 'unknown'}</dd>
       <dt>damaged shards</dt><dd>${disk.damaged ? `${disk.damaged} found since the start, and repaired` : 'none found'}</dd>
     </dl>
-    ${mayManage && !disk.isNodeDown && html`<div class="actions choices">
-      ${isReleased(disk) ? html`<button onClick=${() => run('/disks/keep')}>Use the old drive again</button>`
-        : !disk.draining && html`<button onClick=${() => ask(() => Replace)}>Replace drive</button>`}
-      ${disk.state === 'offline' && !disk.failed && html`<button onClick=${() => ask(() => Fail)}>Mark as failed</button>`}
-      ${disk.draining ? html`<button onClick=${() => run('/disks/cancel')}>Keep this disk</button>` : disk.state !== 'offline' && html`<button onClick=${() => ask(() => Drain)}>Drain</button>`}
-      ${((disk.draining && isEmpty(disk)) || (disk.failed && !disk.groups)) && html`<button onClick=${() => ask(() => Remove)}>Remove</button>`}
+    ${mayManage && refusals && !disk.isNodeDown && html`<div class="actions choices">
+      ${(!disk.draining || isReleased(disk)) && html`<${ReplaceLink} disk=${disk} />`}
+      ${(isLocal ? disk.givenUp : disk.state === 'offline' && !disk.failed) && html`<button onClick=${() => ask(() => Fail)}>Mark as failed</button>`}
+      ${disk.draining ? html`<button onClick=${() => run('/disks/cancel')}>Keep this disk</button>` : html`<button onClick=${() => ask(() => Drain)}>Preview a drain</button>`}
+      ${!refusals.remove && html`<button onClick=${() => ask(() => Remove)}>Remove</button>`}
     </div>`}
   <//>`;
 }
@@ -169,35 +132,30 @@ function Disk({disk, isLocal, mayManage, onChange, onClose}) {
 function Node({name, disks, mayManage, onChange, onClose}) {
   const [asked, ask] = useState();
   const select = {node: name};
+  const refusals = useRefusals(select);
   const isOffline = disks.length > 0 && disks.every(disk => disk.state === 'offline');
   const isDraining = disks.some(disk => disk.draining);
-  if (asked) return html`<${asked} select=${select} name=${`node ${name}`} onClose=${() => { ask(); onChange(); }} />`;
+  if (asked) return html`<${asked} select=${select} refusals=${refusals} name=${`node ${name}`} onClose=${() => { ask(); onChange(); }} />`;
   return html`<${Dialog} title=${`Node ${name}`} onClose=${onClose}>
     <${Table} caption="Disks" rows=${disks.map(disk => ({...disk, key: disk.disk}))} empty="It was removed." columns=${[
       {name: 'disk', of: disk => html`<code>${disk.disk.slice(0, 8)}</code>`},
       {name: 'state', of: disk => html`<${State} level=${stateOf(disk)[0]}>${stateOf(disk)[1]}<//>`},
       {name: 'used', number: true, of: disk => bytes(disk.usedBytes)},
     ]} />
-    ${mayManage && disks.length > 0 && html`<div class="actions choices">
+    ${mayManage && refusals && disks.length > 0 && html`<div class="actions choices">
       ${isOffline && !disks.every(disk => disk.failed) && html`<button onClick=${() => ask(() => Fail)}>Mark as failed</button>`}
       ${isDraining ? html`<button onClick=${() => attempt(async () => { await command('/disks/cancel', select); await onChange(); })}>Keep this node</button>`
-        : html`<button onClick=${() => ask(() => Drain)}>Drain</button>`}
-      ${disks.every(disk => disk.failed || (disk.draining && isEmpty(disk))) && html`<button onClick=${() => ask(() => Remove)}>Remove</button>`}
+        : html`<button onClick=${() => ask(() => Drain)}>Preview a drain</button>`}
+      ${!refusals.remove && html`<button onClick=${() => ask(() => Remove)}>Remove</button>`}
     </div>`}
-  <//>`;
-}
-
-function Replace({select, name, onClose}) {
-  return html`<${Confirm} title=${`Replace the drive of ${name}?`} action="Release the drive" onClose=${onClose}
-    onConfirm=${async () => { await command('/disks/replace', select); onClose(); }}>
-    <p>The store closes its files on this drive, so that you can take it out. Clients are not affected. The store refuses this as long as some data depends on the drive.</p>
   <//>`;
 }
 
 function Drain({select, name, onClose}) {
   const forecast = useData(() => admin('/disks/forecast', select));
+  const isPossible = forecast.data && !forecast.data.preview?.lostProtection;
   return html`<${Confirm} title=${`Drain ${name}?`} action="Drain" onClose=${onClose}
-    onConfirm=${async () => { await command('/disks/drain', select); toast('Data is moving'); onClose(); }}>
+    onConfirm=${isPossible && (async () => { await command('/disks/drain', select); toast('Data is moving'); onClose(); })}>
     <${Loaded} from=${forecast}>${it => html`<p>This moves ${bytes(it.bytes)} to other disks and takes about ${span(it.seconds)}
       ${' '}at ${bytes(it.bytesPerSecond)}/s (${it.measured ? 'measured' : 'assumed'}), until ${time(it.finished)}. ${it.preview?.lostProtection ? '' : 'No object has less redundancy meanwhile.'}</p>
       ${it.preview?.lostProtection && html`<p>Warning: ${it.preview.lostProtection}. Only the command line can start such a drain.</p>`}
@@ -208,15 +166,15 @@ function Drain({select, name, onClose}) {
 function Remove({select, name, onClose}) {
   return html`<${Confirm} title=${`Remove ${name}?`} action="Remove" onClose=${onClose}
     onConfirm=${async () => { await command('/disks/remove', select); toast(`Removed ${name}`); onClose(); }}>
-    <p>It will no longer be part of the store. The store refuses the removal as long as it may need any data there.</p>
+    <p>It will no longer be part of the store. It holds no data that the store needs.</p>
   <//>`;
 }
 
-function Fail({select, name, onClose}) {
+function Fail({select, refusals, name, onClose}) {
   return html`<${Confirm} title=${`Mark ${name} as failed?`} action="Mark as failed" onClose=${onClose}
     onConfirm=${async ({force}) => { await command('/disks/fail', {...select, force: force ? 'yes' : undefined}); toast('Data is being restored on other disks'); onClose(); }}>
     <p>Its data is restored on other disks now, instead of after the grace period.</p>
-    <${Check} name="force" label="Continue even if some objects may be unreadable without it" />
+    ${refusals?.fail && html`<${Check} name="force" required label="Continue, although some objects may be readable only with it" />`}
   <//>`;
 }
 
@@ -226,9 +184,9 @@ function Add({status, hasDrives, onClose}) {
     toast('Added. The data is now rebalanced automatically.');
     onClose();
   };
-  if (status.hasLocalDisks && hasDrives) return html`<${Dialog} title="Add a disk" onClose=${onClose}>
-    <p>Mount the new drive with an empty file system, add its folder to <code>disks</code> in the configuration, and restart the server.
-      To put it in the place of a failed drive instead, open that disk and choose <b>Replace drive</b>.</p>
+  if (status.hasLocalDisks && hasDrives) return html`<${Dialog} title="How to add a drive" onClose=${onClose}>
+    <p>Mount the new drive with an empty file system, add its folder to <code>disks</code> in the configuration or to the server's command line, and restart the server.
+      ${' '}To put it in the place of a failed drive instead, open that disk and choose <b>Replace drive</b>.</p>
   <//>`;
   if (status.hasLocalDisks) return html`<${Dialog} title="Add a disk" onClose=${onClose}>
     <${Form} submit="Add disk" onCancel=${onClose} onSubmit=${add}>
@@ -277,7 +235,7 @@ function Repair({repair, disks}) {
   const offline = disks.filter(disk => disk.givenUp);
   const last = Math.max(0, ...restoring.map(disk => disk.restoration.secondsLeft ?? 0));
   return html`<section class="panel"><h2>Repair</h2><dl class="facts">
-    <dt>waiting</dt><dd>${left ? count(left, 'stripe') : offline.length ? 'nothing yet' : 'nothing to repair'}</dd>
+    <dt>waiting</dt><dd>${left ? count(left, 'stripe') : offline.length ? 'nothing yet' : disks.some(disk => disk.state === 'offline' && disk.groups) ? 'for an offline disk to return or to be replaced' : 'no stripe'}</dd>
     ${waiting.map(([redundancy, one]) => html`<dt></dt><dd><${State} level=${redundancy < 1 ? 'critical' : 'warning'}>${count(one, 'stripe')} can lose ${redundancy < 0 ? 'nothing: unreadable now' : `${count(redundancy, 'more shard')}`}<//></dd>`)}
     ${left > 0 && html`<dt>expected end</dt><dd>${finish ? ago(finish) : repair.running ? 'being estimated' : 'waits'}</dd>`}
     ${offline.length > 0 && html`<dt>begins</dt><dd>${ago(Math.min(...offline.map(disk => new Date(disk.givenUp))))}, unless ${offline.length === 1 ? 'the offline disk returns' : 'the offline disks return'} before</dd>`}
@@ -300,7 +258,7 @@ function Scrub({scrub, mayWork, onChange}) {
     <div class="head"><h2>Scrubbing</h2>${mayWork && html`<div class="actions">
       ${scrub.pausedUntil ? html`<${WorkButton} path="/scrub/resume" onChange=${onChange}>Resume<//>` : html`<${WorkButton} path="/scrub/pause" onChange=${onChange}>Pause<//>`}
       <${WorkButton} path="/scrub/start" onChange=${onChange}>Start now<//></div>`}</div>
-    ${open.length > 0 && html`<${Meter} label="Checked in this pass" part=${sum('checkedBytes')} whole=${sum('heldBytes')} />`}
+    ${open.length > 0 && html`<${Meter} plain label="Checked in this pass" part=${sum('checkedBytes')} whole=${sum('heldBytes')} />`}
     <dl class="facts">
       <dt>now</dt><dd>${scrub.pausedUntil ? `paused until ${time(scrub.pausedUntil)}` : open.length
         ? `${bytes(sum('checkedBytes'))} of ${bytes(sum('heldBytes'))} are read and verified` : 'everything was read and verified; the next pass begins by itself'}</dd>

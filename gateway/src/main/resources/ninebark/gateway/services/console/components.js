@@ -6,7 +6,8 @@ export {html};
 
 /**
  * Loads data when the page opens or one of the inputs changes, and again every few seconds while the page is visible.
- * Returns {data, error, reload}; data stays while it is loaded again.
+ * Returns {data, error, reload}; data stays while it is loaded again. Repeat only calls of admin(), because a request to
+ * S3 or IAM would keep the store and its drives awake.
  */
 export function useData(load, inputs = [], seconds = 0) {
   const [state, setState] = useState({});
@@ -23,8 +24,11 @@ export function useData(load, inputs = [], seconds = 0) {
   }, inputs);
   useEffect(() => {
     setState({});
-    reload();
-    const timer = seconds && setInterval(() => document.hidden || reload(), seconds * 1000);
+    // A slow response must not be overtaken by the next poll, or none would ever be shown.
+    let running;
+    const poll = () => (running ??= reload().finally(() => (running = undefined)));
+    poll();
+    const timer = seconds && setInterval(() => document.hidden || poll(), seconds * 1000);
     return () => {
       current.current++;
       clearInterval(timer);
@@ -79,6 +83,20 @@ export async function attempt(action) {
   }
 }
 
+/** A button that sends a test message, and shows the reply or the reason of the failure. */
+export function TestButton({name, send}) {
+  const [result, setResult] = useState();
+  const test = async () => {
+    setResult({});
+    const found = await send().catch(error => ({error}));
+    setResult(open => open && found);
+  };
+  return html`<button class="small" aria-label=${`Test ${name}`} onClick=${test}>Test</button>
+    ${result && html`<${Dialog} title=${`Test of ${name}`} onClose=${() => setResult()}><p role="status">${
+      result.error ? html`<${State} level="critical">The test failed: ${result.error.message}<//>`
+        : result.text === undefined ? 'Sending a test message…' : html`<${State} level="ok">${result.text || 'The message was accepted.'}<//>`}</p><//>`}`;
+}
+
 // Dialogs
 
 /** A dialog that closes with Escape, and returns the focus to where it was. */
@@ -102,6 +120,7 @@ export function Form({onSubmit, onCancel, submit = 'Save', danger, children}) {
   const [state, setState] = useState({});
   const send = async event => {
     event.preventDefault();
+    if (!onSubmit) return;
     const values = Object.fromEntries(new FormData(event.target));
     setState({busy: true});
     try {
@@ -134,10 +153,15 @@ export function Check({label, ...rest}) {
   return html`<label class="check"><input type="checkbox" ...${rest} /> ${label}</label>`;
 }
 
+/** Warns in a form with secrets if the network can read them. */
+export function PlainTextWarning() {
+  return !isSecureContext && html`<p class="notice warning">This page has no TLS, so others on your network could read what you enter here.</p>`;
+}
+
 /** Says what versioning means for space, wherever it is turned on. */
 export const VERSIONS_NEED_SPACE = 'Deleted and overwritten objects then keep their space, until a lifecycle rule deletes old versions.';
 
-/** Asks before something is destroyed. */
+/** Asks before something is destroyed. Without onConfirm, it only explains. */
 export function Confirm({title, action, onConfirm, onClose, children}) {
   return html`<${Dialog} title=${title} onClose=${onClose}>
     <${Form} submit=${action} danger onCancel=${onClose} onSubmit=${onConfirm}>${children}<//>

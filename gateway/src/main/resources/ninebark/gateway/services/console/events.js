@@ -1,5 +1,6 @@
-import {admin, allOf, command, may, parseWhole, putDocument, requireUnchanged, settingOf, tag, textTag, valueOf, xmlOfElement} from './api.js';
-import {Check, Confirm, Dialog, Field, Form, Loaded, Source, State, Table, attempt, html, toast, useData} from './components.js';
+import {admin, allOf, may, parseWhole, putDocument, requireUnchanged, settingOf, tag, textTag, valueOf, xmlOfElement} from './api.js';
+import {Check, Confirm, Dialog, Field, Form, Loaded, Source, State, Table, html, toast, useData} from './components.js';
+import {Destinations} from './destinations.js';
 import {number, span} from './format.js';
 import {useState} from './preact.js';
 
@@ -57,12 +58,12 @@ export default function Events({bucket}) {
   const [edited, setEdited] = useState();
   const [removed, setRemoved] = useState();
   const saved = useData(async () => {
-    const [text, [mayChange, mayRead, mayTest]] = await Promise.all([
-      settingOf(bucket, '', QUERY), may(['s3:PutBucketNotification', bucket], ['ninebark:GetStatus'], ['ninebark:ManageOrigins'])]);
+    const [text, [mayChange, mayRead]] = await Promise.all([
+      settingOf(bucket, '', QUERY), may(['s3:PutBucketNotification', bucket], ['ninebark:GetStatus'])]);
     const destinations = mayRead ? (await admin('/events', {bucket})).destinations : undefined;
-    return {text, rules: [...parseWhole(text).children].map(ruleOf), destinations, mayChange, mayTest};
+    return {text, rules: [...parseWhole(text).children].map(ruleOf), destinations, mayChange};
   }, [bucket]);
-  return html`<${Loaded} from=${saved}>${({text, rules, destinations, mayChange, mayTest}) => {
+  return html`<${Loaded} from=${saved}>${({text, rules, destinations, mayChange}) => {
     const replace = async (index, ...by) => {
       await requireUnchanged(bucket, QUERY, text);
       await putDocument(bucket, '', QUERY, tag('NotificationConfiguration', rules.map(rule => rule.xml).toSpliced(index, 1, ...by).join('')));
@@ -76,7 +77,7 @@ export default function Events({bucket}) {
       <div class="head"><p class="quiet">Rules notify web servers and queues when objects change.</p>
         ${mayChange && !hasNone && html`<button class="primary" onClick=${() => setEdited({index: rules.length, rule: NEW_RULE})}>New rule</button>`}</div>
       ${rules.length === 0 && html`<section class="panel"><p class="quiet">No rules: no events are sent.</p>
-        ${hasNone && html`<p>A rule needs a destination, and this store has none yet. Declare one with <code>ninebark bucket events add NAME URL</code>.</p>`}</section>`}
+        ${hasNone && html`<p>A rule needs a destination, and this store has none yet.</p>`}</section>`}
       ${rules.length > 0 && html`<div class="rules">${rules.map((rule, index) => html`<section class="panel" key=${index}>
         <h2>${rule.id}</h2>
         <p class="quiet">${subject(rule)}</p>
@@ -86,7 +87,8 @@ export default function Events({bucket}) {
           <button class="small" onClick=${() => setEdited({index, rule})}>Edit</button>
           <button class="small" onClick=${() => setRemoved({index, rule})}>Delete</button></div>`}
       </section>`)}</div>`}
-      ${destinations && rules.length > 0 && html`<${Deliveries} key=${text} bucket=${bucket} mayTest=${mayTest} />`}
+      ${destinations && rules.length > 0 && html`<${Deliveries} key=${text} bucket=${bucket} />`}
+      ${destinations && html`<${Destinations} key=${`destinations ${text}`} onChange=${saved.reload} />`}
       ${edited && html`<${Rule} start=${edited.rule} destinations=${destinations} onClose=${() => setEdited()} onDone=${rule => replace(edited.index, xmlOf(rule))} />`}
       ${removed && html`<${Confirm} title="Delete rule" action="Delete" onClose=${() => setRemoved()} onConfirm=${() => replace(removed.index)}>
         <p>Delete the rule <strong>${removed.rule.id}</strong>? Its events are no longer sent.</p><//>`}`;
@@ -94,9 +96,8 @@ export default function Events({bucket}) {
 }
 
 /** The destinations that the bucket notifies, with their delays and failures. */
-function Deliveries({bucket, mayTest}) {
+function Deliveries({bucket}) {
   const states = useData(async () => (await admin('/events', {bucket})).rows.map(({state}) => ({...state, key: state.consumer})), [bucket], REFRESH_SECONDS);
-  const test = ({consumer}) => attempt(async () => toast(`The destination replied: ${(await command('/events/test', {arn: consumer})).text}`));
   return html`<section class="panel"><h2>Delivery</h2><${Loaded} from=${states}>${rows => html`
     <${Table} states caption="Delivery" rows=${rows} columns=${[
       {name: 'destination', of: one => html`<code>${one.consumer}</code>`},
@@ -104,7 +105,6 @@ function Deliveries({bucket, mayTest}) {
         : one.delaySeconds >= LATE_SECONDS ? html`<${State} level="warning">late<//>` : html`<${State} level="ok">ok<//>`)},
       {name: 'waiting', number: true, of: one => number(one.waiting ?? 0)},
       {name: 'behind by', number: true, of: one => span(one.delaySeconds)},
-      ...mayTest ? [{name: '', number: true, of: one => html`<button class="small" aria-label=${`Test ${one.consumer}`} onClick=${() => test(one)}>Test</button>`}] : [],
     ]} />`}<//>
     <${Source} command="bucket events status" />
   </section>`;

@@ -57,3 +57,9 @@ export function indented(text) {
 }
 
 export const percent = (part, whole) => whole ? (100 * part) / whole : 0;
+
+/** Returns a text of the store, such as a reason or a remedy, as a sentence. */
+export const sentence = text => `${text[0].toUpperCase()}${text.slice(1).trimEnd()}.`;
+
+/** Returns a text as one argument of a shell command, whatever characters it has. */
+export const shellWord = text => (/^[\w/.:@=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);

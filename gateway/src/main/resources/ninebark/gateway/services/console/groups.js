@@ -2,7 +2,7 @@ import {link} from './address.js';
 import {allOf, iam, iamList, may, valueOf} from './api.js';
 import {Confirm, Dialog, Field, Form, Loaded, Table, attempt, html, toast, useData} from './components.js';
 import {ago, time} from './format.js';
-import {HolderPolicies, removePolicies} from './holder-policies.js';
+import {HolderPolicies, removePolicies, toRemovePolicies} from './holder-policies.js';
 import {useState} from './preact.js';
 import {Chips, Choose} from './users.js';
 
@@ -32,8 +32,8 @@ export function Groups() {
 export function Group({name}) {
   const [isDeleting, setDeleting] = useState(false);
   const users = useData(async () => allOf(await iam('GetGroup', {GroupName: name, MaxItems: 1000}), 'Users/member').map(user => valueOf(user, 'UserName')), [name]);
-  const rights = useData(() => may(['iam:DeleteGroup'], ['iam:AddUserToGroup']));
-  const [mayDelete, mayChange] = rights.data ?? [];
+  const rights = useData(() => may([['iam:DeleteGroup', 'iam:RemoveUserFromGroup', ...toRemovePolicies('Group')]], ['iam:AddUserToGroup'], ['iam:RemoveUserFromGroup']));
+  const [mayDelete, mayAdd, mayRemove] = rights.data ?? [];
   const change = (action, user) => attempt(async () => {
     await iam(action, {GroupName: name, UserName: user});
     await users.reload();
@@ -41,8 +41,8 @@ export function Group({name}) {
   return html`<${Loaded} from=${users}>${members => html`
     <div class="head"><h1>${name}</h1>${mayDelete && html`<button onClick=${() => setDeleting(true)}>Delete group</button>`}</div>
     <section class="panel"><h2>Users</h2>
-      <${Chips} label="Users" of=${members} href=${user => link('access', ['users', user])} onRemove=${mayChange && (user => change('RemoveUserFromGroup', user))} />
-      ${mayChange && html`<${Choose} label="Add a user" without=${members} onChoose=${user => change('AddUserToGroup', user)}
+      <${Chips} label="Users" of=${members} href=${user => link('access', ['users', user])} onRemove=${mayRemove && (user => change('RemoveUserFromGroup', user))} />
+      ${mayAdd && html`<${Choose} label="Add a user" without=${members} onChoose=${user => change('AddUserToGroup', user)}
         load=${async () => (await iamList('ListUsers', 'Users')).map(user => valueOf(user, 'UserName'))} />`}
     </section>
     <${HolderPolicies} kind="Group" name=${name} />

@@ -9,6 +9,9 @@ import {Choose} from './users.js';
 const attachedTo = (kind, name) => iamList(`ListAttached${kind}Policies`, 'AttachedPolicies', {[`${kind}Name`]: name});
 const ownOf = (kind, name) => iamList(`List${kind}Policies`, 'PolicyNames', {[`${kind}Name`]: name});
 
+/** The rights that removePolicies needs. */
+export const toRemovePolicies = kind => [`iam:ListAttached${kind}Policies`, `iam:List${kind}Policies`, `iam:Detach${kind}Policy`, `iam:Delete${kind}Policy`];
+
 /** Removes all policies of a user or group, which must have none when it is deleted. */
 export async function removePolicies(kind, name) {
   const holder = {[`${kind}Name`]: name};
@@ -24,8 +27,8 @@ export function HolderPolicies({kind, name}) {
     ...(await attachedTo(kind, name)).map(one => ({key: valueOf(one, 'PolicyArn'), name: valueOf(one, 'PolicyName'), isManaged: true})),
     ...(await ownOf(kind, name)).map(one => ({key: one.textContent, name: one.textContent})),
   ], [kind, name]);
-  const rights = useData(() => may([`iam:Attach${kind}Policy`], [`iam:Detach${kind}Policy`], [`iam:Put${kind}Policy`], [`iam:Delete${kind}Policy`]), [kind]);
-  const [mayAttach, mayDetach, mayPut, mayDelete] = rights.data ?? [];
+  const rights = useData(() => may([`iam:Attach${kind}Policy`], [`iam:Detach${kind}Policy`], [`iam:Put${kind}Policy`], [`iam:Delete${kind}Policy`], [`iam:Get${kind}Policy`]), [kind]);
+  const [mayAttach, mayDetach, mayPut, mayDelete, mayRead] = rights.data ?? [];
   const close = () => { setDialog(); policies.reload(); };
   const open = async policy => {
     const found = await iam(`Get${kind}Policy`, {...holder, PolicyName: policy.name});
@@ -40,7 +43,7 @@ export function HolderPolicies({kind, name}) {
         columns=${[
           {name: 'policy', of: policy => policy.isManaged
             ? html`<a href=${link('access', ['policies', policy.key])}>${policy.name}</a>`
-            : html`<button class="link" onClick=${() => attempt(() => open(policy))}>${policy.name}</button>`},
+            : !mayRead ? policy.name : html`<button class="link" onClick=${() => attempt(() => open(policy))}>${policy.name}</button>`},
           {name: 'kind', of: policy => policy.isManaged ? 'managed' : `only of this ${kind.toLowerCase()}`},
           {name: '', of: policy => html`<span class="actions tight">${policy.isManaged
             ? mayDetach && html`<button class="small" aria-label=${`Detach ${policy.name}`} onClick=${() => attempt(async () => {
@@ -55,12 +58,12 @@ export function HolderPolicies({kind, name}) {
       })} />`}
     `}<//>
     ${dialog?.edit !== undefined && html`<${Dialog} wide title=${dialog.edit || 'New policy'} onClose=${close}>
-      <${Form} submit="Save" onCancel=${close} onSubmit=${async ({name: chosen}) => {
+      <${Form} submit="Save" onCancel=${close} onSubmit=${mayPut && (async ({name: chosen}) => {
         await iam(`Put${kind}Policy`, {...holder, PolicyName: dialog.edit || chosen.trim(), PolicyDocument: dialog.text});
         close();
-      }}>
+      })}>
         ${!dialog.edit && html`<${Field} label="Name" name="name" required autofocus spellcheck=${false} />`}
-        <${PolicyEditor} text=${dialog.text} onChange=${text => setDialog(old => ({...old, text}))} />
+        <${PolicyEditor} text=${dialog.text} readonly=${!mayPut} onChange=${text => setDialog(old => ({...old, text}))} />
       <//>
     <//>`}
     ${dialog?.delete && html`<${Confirm} title=${`Delete the policy ${dialog.delete}?`} action="Delete policy" onClose=${close} onConfirm=${async () => {

@@ -10,15 +10,17 @@ const PURPOSE = 'Rules move objects to cheaper storage classes, or delete them, 
 
 /** What happens to objects as they grow older, in all buckets. */
 export default function Lifecycle() {
+  const listing = useData(() => Promise.all([s3Xml(''), may(['ninebark:GetStatus'])]));
   const buckets = useData(async () => {
-    const [listed, [mayRead]] = await Promise.all([s3Xml(''), may(['ninebark:GetStatus'])]);
+    if (!listing.data) return undefined;
+    const [listed, [mayRead]] = listing.data;
     const progress = mayRead ? await admin('/lifecycle') : {buckets: []};
     const runs = new Map(progress.buckets.map(one => [one.bucket, one]));
     return {progress, mayRead, names: allOf(listed, 'Buckets/Bucket').map(one => valueOf(one, 'Name')).map(key => ({key, rules: runs.get(key)}))};
-  }, [], REFRESH_SECONDS);
+  }, [listing.data], REFRESH_SECONDS);
   return html`<section class="panel"><h1>Lifecycle rules</h1>
     <p class="quiet">${PURPOSE}</p>
-    <${Loaded} from=${buckets}>${({names, progress, mayRead}) => html`
+    <${Loaded} from=${listing.error ? listing : buckets}>${({names, progress, mayRead}) => html`
       ${progress.overdueSeconds > 3600 && html`<p class="notice warning">The oldest action is late by ${ago(Date.now() - progress.overdueSeconds * 1000).replace(' ago', '')}.</p>`}
       <${Table} caption="Buckets" rows=${names} empty="There is no bucket yet." columns=${[
         {name: 'bucket', of: one => html`<a href=${link('buckets', [one.key], {tab: 'lifecycle'})}>${one.key}</a>`},

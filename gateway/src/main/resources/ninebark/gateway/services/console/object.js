@@ -1,7 +1,7 @@
 import {link} from './address.js';
-import {admin, allOf, decodeKey, escapeXml, makeLink, may, pathOf, putDocument, s3, s3Xml, settingOf, parse, tagsOf, urlOf, valueOf} from './api.js';
+import {admin, allOf, decodeKey, endpointOf, escapeXml, makeLink, may, putDocument, s3, s3Xml, settingOf, parse, tagsOf, urlOf, valueOf} from './api.js';
 import {Check, Confirm, Copyable, Dialog, Failure, Field, Form, Loaded, Source, State, Table, attempt, html, toast, useData} from './components.js';
-import {bytes, count, time} from './format.js';
+import {bytes, count, shellWord, time} from './format.js';
 import {useState} from './preact.js';
 
 const PREVIEW_BYTES = 64 << 10;
@@ -13,11 +13,15 @@ export default function ObjectPage({bucket, name, versionId, session}) {
   const [dialog, setDialog] = useState();
   const head = useData(() => s3(bucket, name, {method: 'HEAD', query: {versionId}}), [bucket, name, versionId]);
   const rights = useData(
-    () => may(['s3:PutObject', bucket, name], ['s3:DeleteObject', bucket, name], ['s3:ListBucketVersions', bucket],
-      ['s3:DeleteObjectVersion', bucket, name], ['ninebark:InspectObjects'], ['s3:PutObjectTagging', bucket, name],
-      [`s3:GetObject${versionId ? 'Version' : ''}Tagging`, bucket, name], ['s3:GetBucketObjectLockConfiguration', bucket]),
+    () => may([['s3:PutObject', 's3:GetObjectVersion'], bucket, name], ['s3:DeleteObject', bucket, name], ['s3:ListBucketVersions', bucket, name],
+      ['s3:DeleteObjectVersion', bucket, name], ['ninebark:InspectObjects'], [`s3:PutObject${versionId ? 'Version' : ''}Tagging`, bucket, name],
+      [`s3:GetObject${versionId ? 'Version' : ''}Tagging`, bucket, name], ['s3:GetBucketObjectLockConfiguration', bucket],
+      ['s3:GetObjectVersion', bucket, name], ['s3:PutObjectLegalHold', bucket, name]),
     [bucket, name, versionId]);
-  const [mayPut, mayDelete, mayListVersions, mayDeleteVersion, mayInspect, mayTag, mayReadTags, mayReadLocks] = rights.data ?? [];
+  const [mayRestore, mayDelete, mayListVersions, mayDeleteVersion, mayInspect, mayTag, mayReadTags, mayReadLocks, mayReadVersions, mayHold] = rights.data ?? [];
+  // Only the store knows which storage classes must be restored before a download.
+  const isArchived = useData(async () => head.data?.headers.has('x-amz-storage-class')
+    && s3(bucket, name, {query: {versionId}, headers: {range: 'bytes=0-0'}}).then(() => false, error => error.code === 'InvalidObjectState'), [head.data]).data;
   const folder = name.slice(0, name.lastIndexOf('/') + 1);
   const close = () => setDialog(undefined);
   const isGone = head.error?.status === 404 || head.error?.status === 405;
@@ -26,22 +30,23 @@ export default function ObjectPage({bucket, name, versionId, session}) {
       <h1><a class="up" href=${link('buckets', [bucket], folder ? {prefix: folder} : {})}>${bucket}${folder && `/${folder.slice(0, -1)}`}</a>
         ${name.slice(folder.length)}</h1>
       ${head.data && html`<div class="actions">
-        <a class="button" href=${urlOf(bucket, name, versionId)} download=${name.slice(folder.length)}>Download</a>
-        <button onClick=${() => setDialog('share')}>Share</button>
+        ${isArchived === false && html`<a class="button" href=${urlOf(bucket, name, versionId)} download=${name.slice(folder.length)}>Download</a>
+          <button onClick=${() => setDialog('share')}>Share</button>`}
         ${mayDelete && !versionId && html`<button onClick=${() => setDialog('delete')}>Delete</button>`}
       </div>`}
     </div>
     ${versionId && html`<p class="notice">This is the version ${versionId}. <a href=${link('buckets', [bucket], {object: name})}>Show the current one</a></p>`}
     ${isGone
       ? html`<p class="notice warning">This object was deleted.${mayListVersions && ' Restore it from one of its versions below.'}</p>`
+      : head.error?.status === 403 ? html`<p class="notice">Your user may not read this object.</p>`
       : html`<${Loaded} from=${head}>${response => html`
           <div class="grid">
             <${Preview} bucket=${bucket} name=${name} versionId=${versionId} headers=${response.headers} />
             <${Facts} headers=${response.headers} />
             ${mayReadTags && html`<${Tags} bucket=${bucket} name=${name} versionId=${versionId} mayTag=${mayTag} />`}
-            ${mayReadLocks && html`<${Locks} bucket=${bucket} name=${name} versionId=${versionId} />`}
+            ${mayReadLocks && html`<${Locks} mayHold=${mayHold} bucket=${bucket} name=${name} versionId=${versionId} />`}
           </div>`}<//>`}
-    ${mayListVersions && html`<${Versions} bucket=${bucket} name=${name} mayPut=${mayPut} mayDelete=${mayDeleteVersion} onChange=${head.reload} />`}
+    ${mayListVersions && html`<${Versions} bucket=${bucket} name=${name} mayRead=${mayReadVersions} mayRestore=${mayRestore} mayDelete=${mayDeleteVersion} onChange=${head.reload} />`}
     ${mayInspect && head.data && html`<${Placement} key=${head.data.headers.get('x-amz-version-id') ?? head.data.headers.get('etag')} bucket=${bucket} name=${name} versionId=${versionId} />`}
     ${dialog === 'share' && html`<${Share} bucket=${bucket} name=${name} versionId=${versionId} session=${session} onClose=${close} />`}
     ${dialog === 'delete' && html`<${Confirm} title="Delete object" action="Delete" onClose=${close} onConfirm=${async () => {
@@ -115,7 +120,7 @@ function Tags({bucket, name, versionId, mayTag}) {
 }
 
 /** Retention and legal hold, if the bucket allows locks. */
-function Locks({bucket, name, versionId}) {
+function Locks({bucket, name, versionId, mayHold}) {
   const locks = useData(async () => {
     if (!await settingOf(bucket, '', {'object-lock': ''})) return {};
     const [retention, hold] = await Promise.all([
@@ -137,11 +142,11 @@ function Locks({bucket, name, versionId}) {
     <p>${mode
       ? html`This version cannot be deleted until <strong>${time(until)}</strong>, ${mode === 'COMPLIANCE' ? 'by anyone' : 'except by users with the right to bypass governance'}.`
       : 'No retention.'}</p>
-    <${Check} label="Legal hold: keep this version until the hold is removed" checked=${hold === 'ON'} onChange=${setHold} />
+    <${Check} label="Legal hold: keep this version until the hold is removed" disabled=${!mayHold} checked=${hold === 'ON'} onChange=${setHold} />
   </section>`;
 }
 
-function Versions({bucket, name, mayPut, mayDelete, onChange}) {
+function Versions({bucket, name, mayRead, mayRestore, mayDelete, onChange}) {
   const [removed, setRemoved] = useState();
   const versions = useData(async () => {
     const page = await s3Xml(bucket, '', {query: {versions: '', prefix: name, 'encoding-type': 'url'}});
@@ -160,12 +165,17 @@ function Versions({bucket, name, mayPut, mayDelete, onChange}) {
     versions.reload();
     onChange();
   };
+  const askToRemove = version => attempt(async () => {
+    const headers = mayRead ? await s3(bucket, name, {method: 'HEAD', query: {versionId: version.id}}).then(found => found.headers, () => undefined) : undefined;
+    const isLocked = headers?.get('x-amz-object-lock-legal-hold') === 'ON' || new Date(headers?.get('x-amz-object-lock-retain-until-date')) > Date.now();
+    setRemoved({...version, isLocked});
+  });
   const removeNow = version => attempt(async () => {
     await s3(bucket, name, {method: 'DELETE', query: {versionId: version.id}});
     reload();
   });
   const restore = version => attempt(async () => {
-    const source = `${pathOf(bucket, name)}?versionId=${encodeURIComponent(version.id)}`;
+    const source = `/${bucket}/${encodeURIComponent(name)}?versionId=${encodeURIComponent(version.id)}`;
     await s3(bucket, name, {method: 'PUT', headers: {'x-amz-copy-source': source}});
     toast('Restored');
     reload();
@@ -175,12 +185,13 @@ function Versions({bucket, name, mayPut, mayDelete, onChange}) {
       {name: 'written', of: one => html`${time(one.modified, true)}${one.isCurrent && html` <span class="tag">current</span>`}`},
       {name: 'size', number: true, of: one => (one.isMarker ? 'deleted' : bytes(one.size))},
       {name: '', number: true, of: one => html`<span class="actions end">
-        ${!one.isMarker && html`<a class="button plain" href=${link('buckets', [bucket], {object: name, version: one.id})}>Show</a>`}
-        ${!one.isMarker && !one.isCurrent && mayPut && html`<button class="plain" onClick=${() => restore(one)}>Restore</button>`}
+        ${!one.isMarker && mayRead && html`<a class="button plain" href=${link('buckets', [bucket], {object: name, version: one.id})}>Show</a>`}
+        ${!one.isMarker && !one.isCurrent && mayRestore && html`<button class="plain" onClick=${() => restore(one)}>Restore</button>`}
         ${one.isMarker && one.isCurrent && mayDelete && html`<button class="plain" onClick=${() => removeNow(one)}>Undo the deletion</button>`}
-        ${!one.isMarker && mayDelete && html`<button class="plain" onClick=${() => setRemoved(one)}>Delete permanently</button>`}</span>`},
+        ${!one.isMarker && mayDelete && html`<button class="plain" onClick=${() => askToRemove(one)}>Delete permanently</button>`}</span>`},
     ]} />`}<//>
-    ${removed && html`<${Confirm} title="Delete version" action="Delete permanently" onClose=${() => setRemoved(undefined)} onConfirm=${async () => {
+    ${removed?.isLocked ? html`<${Dialog} title="This version is locked" onClose=${() => setRemoved(undefined)}><p>It cannot be deleted until its retention and its legal hold have ended.</p><//>`
+      : removed && html`<${Confirm} title="Delete version" action="Delete permanently" onClose=${() => setRemoved(undefined)} onConfirm=${async () => {
       await s3(bucket, name, {method: 'DELETE', query: {versionId: removed.id}});
       setRemoved(undefined);
       reload();
@@ -203,22 +214,21 @@ function Placement({bucket, name, versionId}) {
     ${object.stripeCount === 0
       ? Object.keys(object.bytesByTier).length === 0 && html`<p>The object is small: its ${bytes(object.inlineBytes)} are stored in the index, on all its replicas.</p>`
       : html`<${Redundancy} object=${object} /><${Shards} stripe=${object.stripes[0]} stripes=${object.stripeCount} isLocal=${object.hasLocalDisks} />`}
-    <${Source} command=${`explain object 's3://${bucket}/${name}'`} />`}<//>
+    <${Source} command=${`explain object ${shellWord(`s3://${bucket}/${name}`)}`} />`}<//>
   </section>`;
 }
 
 function Redundancy({object}) {
-  const left = Math.min(...object.stripes.map(stripe => stripe.remainingRedundancy));
-  const {disks, nodes, azs} = object.lostWith;
-  const level = left < 0 ? 'critical' : left === 0 ? 'warning' : 'ok';
-  return html`<p><${State} level=${level}>${left < 0
-      ? 'It cannot be read until offline disks are back.'
-      : `${count(left, 'more disk')} may fail now without loss.`}<//></p>
-    ${object.remainingDrives >= 0 && html`<p>But disks share physical drives, of which ${object.remainingDrives} may fail now.</p>`}
-    ${disks.count > 0 && html`<p class="quiet">${
-      object.hasLocalDisks ? `It survives the failure of any ${count(disks.count - 1, 'disk')}.`
-      : `It survives the failure of any ${count(disks.count - 1, 'disk')}, ${count(nodes.count - 1, 'node')} or ${count(azs.count - 1, 'availability zone')}. `
-        + `It would not survive the loss of ${azs.sets[0].join(' and ')}.`}</p>`}`;
+  const diskCount = Math.min(...object.stripes.map(stripe => stripe.remainingRedundancy));
+  // Disks on one physical drive fail together, so the drives decide.
+  const driveCount = object.remainingDrives ?? diskCount;
+  const {nodes, azs} = object.lostWith;
+  return html`<p>${diskCount < 0 ? html`<${State} level="critical">It cannot be read until offline disks are back.<//>`
+      : driveCount <= 0 ? html`<${State} level="warning">No drive may fail now: the failure of one can lose this object.<//>`
+      : html`<${State} level="ok">Its shards survive the failure of any ${count(driveCount, 'drive')} now.<//>`}</p>
+    ${diskCount > 0 && driveCount < diskCount && html`<p class="quiet">It would survive the loss of ${count(diskCount, 'disk')}, but several of its disks share a physical drive.</p>`}
+    ${diskCount >= 0 && !object.hasLocalDisks && html`<p class="quiet">It survives the failure of any ${count(nodes.count - 1, 'node')} or ${
+      count(azs.count - 1, 'availability zone')}. It would not survive the loss of ${azs.sets[0].join(' and ')}.</p>`}`;
 }
 
 const SHARDS = {
@@ -242,7 +252,6 @@ const TIMES = {3600: '1 hour', 86400: '1 day', 604800: '7 days'};
 
 function Share({bucket, name, versionId, session, onClose}) {
   const [made, setMade] = useState();
-  const known = localStorage.getItem('endpoint') ?? (session.s3Path ? location.origin + session.s3Path : `${location.protocol}//${location.hostname}:${session.port}`);
   const make = async ({seconds, endpoint}) => {
     const address = endpoint.replace(/\/+$/, '');
     localStorage.setItem('endpoint', address);
@@ -253,7 +262,7 @@ function Share({bucket, name, versionId, session, onClose}) {
     <${Form} submit="Make link" onSubmit=${make}>
       <${Field} as="select" label="It works for" name="seconds">${Object.entries(TIMES).map(([seconds, label]) =>
         html`<option value=${seconds} selected=${seconds === '86400'}>${label}</option>`)}<//>
-      <${Field} label="Address of the store, as the receivers reach it" name="endpoint" type="url" required defaultValue=${known} />
+      <${Field} label="Address of the store, as the receivers reach it" name="endpoint" type="url" required defaultValue=${endpointOf(session)} />
     <//>
     ${made && html`<${Copyable} label="Link" text=${made.url} /><p class="quiet">Until ${time(made.expires)}, or until your access key is removed.</p>`}
   <//>`;

@@ -1,109 +1,72 @@
 import {link} from './address.js';
-import {allOf, checksumOf, decodeKey, escapeXml, fitsXml, may, parse, s3, s3Xml, valueOf} from './api.js';
-import {Check, Confirm, Failure, VirtualList, attempt, html, toast, useData} from './components.js';
+import {isPublic, may, s3Xml, urlOf, valueOf} from './api.js';
+import {Check, Failure, Field, Form, State, VirtualList, attempt, html, useData} from './components.js';
+import {Delete, Download, NewFolder, Restore, Size} from './folder-actions.js';
 import {bytes, count, number, time} from './format.js';
-import {useCallback, useEffect, useRef, useState} from './preact.js';
+import {useListing} from './listing.js';
+import {useEffect, useState} from './preact.js';
+import {Publish, TO_PUBLISH} from './publish.js';
 import {filesOf, upload, useUploaded} from './uploads.js';
 
-const PAGE = 1000;
+/** The selection of all names in a listing that is too long to be loaded. */
+const ALL = new Map();
 
-const fieldOf = (text, name) => text.match(`<${name}>([^<]*)`)?.[1] ?? '';
-
-/**
- * Reads one page of the names below a prefix: folders, objects and, on request, objects that were deleted. Fields are
- * found in the text, because a document of each page would take so long that scrolling jerks. Nothing in them is escaped,
- * because names are URL-encoded.
- */
-async function readPage(bucket, prefix, withDeleted, position) {
-  const common = {'encoding-type': 'url', delimiter: '/', prefix, 'max-keys': PAGE};
-  const response = await s3(bucket, '', {
-    query: withDeleted ? {versions: '', ...common, ...position} : {'list-type': 2, ...common, ...position},
-  });
-  const page = await response.text();
-  const entries = [];
-  for (const [, kind, text] of page.matchAll(/<(CommonPrefixes|Contents|Version|DeleteMarker)>(.*?)<\/\1>/gs)) {
-    const isFolder = kind === 'CommonPrefixes';
-    const key = decodeKey(fieldOf(text, isFolder ? 'Prefix' : 'Key'));
-    if (key === prefix || fieldOf(text, 'IsLatest') === 'false') continue;
-    entries.push(isFolder ? {key, isFolder} : {
-      key, size: Number(fieldOf(text, 'Size')), modified: fieldOf(text, 'LastModified'), isDeleted: kind === 'DeleteMarker',
-    });
-  }
-  entries.sort((one, other) => (one.key < other.key ? -1 : 1));
-  return {
-    entries,
-    next: fieldOf(page, 'IsTruncated') !== 'true' ? undefined : withDeleted
-      ? {'key-marker': decodeKey(fieldOf(page, 'NextKeyMarker')), 'version-id-marker': fieldOf(page, 'NextVersionIdMarker') || undefined}
-      : {'continuation-token': fieldOf(page, 'NextContinuationToken')},
-  };
+async function readRights(bucket, prefix) {
+  const anyKey = `${prefix}x`;
+  const [[mayList, mayListVersions, mayGet, mayPut, mayDelete, mayGetVersions, mayPublish, mayReadVersioning], isOpen] = await Promise.all([
+    may(['s3:ListBucket', bucket, prefix], ['s3:ListBucketVersions', bucket, prefix],
+      ...['s3:GetObject', 's3:PutObject', 's3:DeleteObject', 's3:GetObjectVersion'].map(action => [action, bucket, anyKey]),
+      [TO_PUBLISH, bucket], ['s3:GetBucketVersioning', bucket]),
+    isPublic(bucket, anyKey)]);
+  const versioning = mayReadVersioning ? valueOf(await s3Xml(bucket, '', {query: {versioning: ''}}), 'Status') : undefined;
+  const mayRestore = mayListVersions && mayGetVersions && mayPut && (versioning ?? 'Enabled') === 'Enabled';
+  return {mayList, mayListVersions: mayListVersions && versioning !== '', mayGet, mayPut, mayDelete, mayPublish, mayRestore, versioning, isPublic: isOpen};
 }
 
-/** Loads the pages of a listing one after the other, as the reader needs them. */
-function useListing(bucket, prefix, withDeleted) {
-  const [state, setState] = useState({entries: []});
-  const turn = useRef(0);
-  // The only position that may be loaded now. A list that is not yet redrawn still asks for the page that has just arrived.
-  const expected = useRef();
-  const load = useCallback(async (entries, position) => {
-    if (!position || position !== expected.current) return;
-    expected.current = undefined;
-    const now = turn.current;
-    try {
-      const page = await readPage(bucket, prefix, withDeleted, position);
-      if (now === turn.current) {
-        // The array grows in place: copying a million entries for each page would take longer than reading them.
-        for (const one of page.entries) entries.push(one);
-        expected.current = page.next;
-        setState({entries, next: page.next, isLoaded: true});
-      }
-    } catch (error) {
-      if (now === turn.current) setState({entries, error, isLoaded: true});
-    }
-  }, [bucket, prefix, withDeleted]);
-  const reload = useCallback(() => {
-    turn.current++;
-    expected.current = {};
-    return load([], expected.current);
-  }, [load]);
-  useEffect(() => {
-    setState({entries: []});
-    reload();
-  }, [reload]);
-  const more = useCallback(() => load(state.entries, state.next), [load, state]);
-  return {...state, more, reload};
-}
-
-/** The objects of a bucket like the files of a folder. */
-export default function Objects({bucket, prefix}) {
+/** The objects of a bucket like the files of a folder. The buttons act on the selection, or else on the whole folder. */
+export default function Objects({bucket, prefix, session, withDeleted, setWithDeleted}) {
   const [search, setSearch] = useState('');
-  const [withDeleted, setWithDeleted] = useState(false);
-  const [selected, setSelected] = useState(new Set());
-  const [isDeleting, setDeleting] = useState(false);
+  const [order, setOrder] = useState({field: 'key', isDescending: false});
+  const [selected, setSelected] = useState(new Map());
+  const [dialog, setDialog] = useState();
   const [isOver, setOver] = useState(false);
-  const listing = useListing(bucket, prefix + search, withDeleted);
+  const listing = useListing(bucket, prefix + search, withDeleted, order);
   const {entries, reload} = listing;
   useUploaded(bucket, reload);
-  useEffect(() => setSelected(new Set()), [bucket, prefix, search, withDeleted]);
-  useEffect(() => setSearch(''), [prefix]);
-  const rights = useData(
-    () => may(['s3:PutObject', bucket, `${prefix}x`], ['s3:DeleteObject', bucket, `${prefix}x`], ['s3:ListBucketVersions', bucket]),
-    [bucket, prefix]);
-  const [mayPut, mayDelete, mayListVersions] = rights.data ?? [];
+  useEffect(() => setSelected(new Map()), [search, withDeleted]);
+
+  const isComplete = !listing.hasMore && listing.nameCount === entries.length;
+  const hasSelection = selected === ALL || selected.size > 0;
+  const hasAll = selected === ALL || (hasSelection && isComplete && entries.every(one => one.isDeleted || selected.has(one.key)));
+  const everything = [{key: hasSelection ? prefix + search : prefix, isFolder: true}];
+  const chosen = selected.size > 0 ? [...selected.values()] : everything;
+  const isOneFolder = chosen.length === 1 && chosen[0].isFolder && selected !== ALL;
+  const here = useData(() => readRights(bucket, prefix));
+  const subfolder = hasSelection && isOneFolder && chosen[0].key;
+  const below = useData(() => subfolder && readRights(bucket, subfolder), [subfolder]);
+  const rights = (subfolder ? below : here).data || {};
+  const mayPut = here.data?.mayPut;
+
   const take = async source => attempt(async () => upload(bucket, prefix, await filesOf(source)));
   const choose = event => {
     take({files: [...event.target.files]});
     event.target.value = '';
   };
-  const toggle = key => setSelected(old => {
-    const next = new Set(old);
-    if (!next.delete(key)) next.add(key);
+  const toggle = entry => setSelected(old => {
+    const next = new Map(old);
+    if (!next.delete(entry.key)) next.set(entry.key, entry);
     return next;
   });
+  const toggleAll = () => setSelected(hasAll ? new Map() : isComplete ? new Map(entries.filter(one => !one.isDeleted).map(one => [one.key, one])) : ALL);
+  const action = (label, view, subject = chosen) => html`<button class="small" key=${label} onClick=${() => setDialog({view, subject})}>${label}</button>`;
+  const title = (field, label, classes = '') => html`<button class=${`plain ${classes}`}
+    onClick=${() => setOrder({field, isDescending: order.field === field ? !order.isDescending : field !== 'key'})}>${label}${
+      order.field === field && html`<span role="img" aria-label=${order.isDescending ? 'descending' : 'ascending'}>${order.isDescending ? '↓' : '↑'}</span>`}</button>`;
   const row = index => {
     const entry = entries[index];
     const name = entry.key.slice(prefix.length);
     return html`<div class="entry" role="listitem" key=${entry.key}>
-      <input type="checkbox" aria-label=${`Select ${name}`} checked=${selected.has(entry.key)} onChange=${() => toggle(entry.key)} disabled=${entry.isDeleted} />
+      <input type="checkbox" aria-label=${`Select ${name}`} checked=${selected === ALL || selected.has(entry.key)} onChange=${() => toggle(entry)} disabled=${selected === ALL || entry.isDeleted} />
       <a class=${entry.isFolder ? 'name folder' : 'name'} title=${name}
         href=${link('buckets', [bucket], entry.isFolder ? {prefix: entry.key} : {object: entry.key})}>${name}</a>
       <span class="number">${entry.isFolder ? '' : entry.isDeleted ? 'deleted' : bytes(entry.size)}</span>
@@ -113,11 +76,12 @@ export default function Objects({bucket, prefix}) {
   return html`
     <div class="head">
       <${Crumbs} bucket=${bucket} prefix=${prefix} mayPut=${mayPut} />
-      <div class="actions">
-        ${selected.size > 0 && mayDelete && html`<button onClick=${() => setDeleting(true)}>Delete ${number(selected.size)} selected</button>`}
-        ${mayPut && html`<label class="button">Upload folder<input type="file" class="hidden" webkitdirectory onChange=${choose} /></label>
-          <label class="button strong">Upload files<input type="file" class="hidden" multiple onChange=${choose} /></label>`}
-      </div>
+      ${here.data?.isPublic && html`<${State} level="warning">public: readable without a login<//>`}
+      ${mayPut && html`<div class="actions creating">
+        <button onClick=${() => setDialog({view: NewFolder})}>New folder</button>
+        <label class="button">Upload folder<input type="file" class="hidden" webkitdirectory onChange=${choose} /></label>
+        <label class="button strong">Upload files<input type="file" class="hidden" multiple onChange=${choose} /></label>
+      </div>`}
     </div>
     <section class=${isOver ? 'panel over' : 'panel'}
       onDragOver=${event => { if (mayPut) { event.preventDefault(); setOver(true); } }}
@@ -126,18 +90,40 @@ export default function Objects({bucket, prefix}) {
       <div class="head">
         <input type="search" class="search" placeholder="Names that begin with…" aria-label="Names that begin with" value=${search}
           onInput=${event => setSearch(event.target.value)} />
-        ${mayListVersions && html`<${Check} label="Show deleted objects" checked=${withDeleted} onChange=${event => setWithDeleted(event.target.checked)} />`}
-        <span class="quiet" role="status">${!listing.isLoaded ? 'Loading…' : entries.length > 0 && `${count(entries.length, 'name')}${listing.next ? ' and more' : ''}`}</span>
+        ${here.data?.mayListVersions && html`<${Check} label="Show deleted objects" checked=${withDeleted} onChange=${event => setWithDeleted(event.target.checked)} />`}
+        <span class="quiet" role="status">${!listing.isLoaded ? 'Loading…' : entries.length > 0 && progressOf(listing)}</span>
+        ${rights.mayList && html`<div class="actions tools">
+          <span class="quiet">${selected === ALL ? 'All, also those not shown:' : hasSelection ? `${number(selected.size)} selected:` : prefix ? 'This folder:' : 'This bucket:'}</span>
+          ${rights.mayGet && (chosen.length === 1 && !chosen[0].isFolder
+            ? html`<a class="button small" href=${urlOf(bucket, chosen[0].key)} download=${chosen[0].key.slice(prefix.length)}>Download</a>`
+            : action('Download', Download, hasAll ? everything : chosen))}
+          ${action('Size', Size)}
+          ${isOneFolder && rights.mayRestore && action('Restore', Restore)}
+          ${isOneFolder && rights.mayPublish && action(rights.isPublic ? 'Public access' : 'Publish', Publish)}
+          ${hasSelection && rights.mayDelete && action('Delete', Delete)}
+        </div>`}
       </div>
-      <${Failure} error=${listing.error} />
+      ${listing.error?.code === 'AccessDenied'
+        ? html`<p>Your user may not list these names. If you may use only a certain folder, open it here.</p>
+          <${Form} submit="Open" onSubmit=${({name}) => { location.hash = link('buckets', [bucket], {prefix: name.replace(/\/?$/, '/')}); }}>
+            <${Field} label="Folder" name="name" required spellcheck=${false} /><//>`
+        : html`<${Failure} error=${listing.error} />`}
       ${entries.length > 0
-        ? html`<${VirtualList} label="Objects" count=${entries.length} render=${row} onEnd=${listing.more} />`
-        : listing.isLoaded && !listing.error && html`<div class="empty">
-            <p>${search ? 'No name begins with this.' : 'Nothing here yet.'}</p>
-          </div>`}
+        ? html`<div>
+            <div class="entry titles">
+              <input type="checkbox" aria-label="Select all" checked=${hasAll} indeterminate=${hasSelection && !hasAll} onChange=${toggleAll} />
+              ${title('key', 'name')}${title('size', 'size', 'number')}${title('modified', 'modified', 'number when')}
+            </div>
+            <${VirtualList} label="Objects" count=${entries.length} render=${row} onEnd=${listing.more} /></div>`
+        : listing.isLoaded && !listing.error && html`<p class="empty">${search ? 'No name begins with this.' : 'Nothing here yet.'}</p>`}
     </section>
-    ${isDeleting && html`<${Delete} bucket=${bucket} keys=${[...selected]} onClose=${() => setDeleting(false)}
-      onDeleted=${() => { setDeleting(false); setSelected(new Set()); reload(); }} />`}`;
+    ${dialog && html`<${dialog.view} bucket=${bucket} folder=${prefix} chosen=${dialog.subject} versioning=${here.data.versioning} session=${session}
+      onClose=${() => setDialog()} onChange=${() => { setSelected(new Map()); reload(); here.reload(); }} />`}`;
+}
+
+function progressOf({entries, nameCount, hasMore, isSorted}) {
+  if (hasMore) return isSorted ? `Sorting: ${count(nameCount, 'name')} read so far…` : `${count(nameCount, 'name')} and more`;
+  return `${entries.length < nameCount ? `the first ${number(entries.length)} of ` : ''}${count(nameCount, 'name')}`;
 }
 
 function Crumbs({bucket, prefix, mayPut}) {
@@ -148,56 +134,4 @@ function Crumbs({bucket, prefix, mayPut}) {
     ${parts.map((part, index) => html`<span aria-hidden="true">/</span>
       <a href=${link('buckets', [bucket], {prefix: `${parts.slice(0, index + 1).join('/')}/`})}>${part || '(no name)'}</a>`)}
   </nav>`;
-}
-
-/** Returns the objects to delete: the keys, and everything in the folders among them. */
-async function* keysIn(bucket, keys) {
-  yield keys.filter(key => !key.endsWith('/'));
-  for (const folder of keys.filter(key => key.endsWith('/'))) {
-    let token;
-    do {
-      const page = await s3Xml(bucket, '', {query: {'list-type': 2, 'encoding-type': 'url', prefix: folder, 'continuation-token': token}});
-      yield allOf(page, 'Contents').map(one => decodeKey(valueOf(one, 'Key')));
-      token = valueOf(page, 'NextContinuationToken') || undefined;
-    } while (token);
-  }
-}
-
-async function deleteAll(bucket, keys, onProgress) {
-  let deleted = 0;
-  for await (const all of keysIn(bucket, keys)) {
-    for (const key of all.filter(one => !fitsXml(one))) {
-      await s3(bucket, key, {method: 'DELETE'});
-      onProgress?.(++deleted);
-    }
-    const some = all.filter(fitsXml);
-    for (let start = 0; start < some.length; start += PAGE) {
-      const list = some.slice(start, start + PAGE);
-      const body = new TextEncoder().encode(
-        `<Delete><Quiet>true</Quiet>${list.map(key => `<Object><Key>${escapeXml(key)}</Key></Object>`).join('')}</Delete>`);
-      const response = await s3(bucket, '', {method: 'POST', query: {delete: ''}, body, headers: checksumOf(body)});
-      const errors = allOf(parse(await response.text()), 'Error');
-      deleted += list.length - errors.length;
-      onProgress?.(deleted);
-      if (errors.length) throw new Error(`${valueOf(errors[0], 'Key')}: ${valueOf(errors[0], 'Message')}`);
-    }
-  }
-  return deleted;
-}
-
-function Delete({bucket, keys, onClose, onDeleted}) {
-  const [done, setDone] = useState(0);
-  const versioning = useData(async () => valueOf(await s3Xml(bucket, '', {query: {versioning: ''}}), 'Status'));
-  const folders = keys.filter(key => key.endsWith('/')).length;
-  return html`<${Confirm} title="Delete" action="Delete" onClose=${onClose} onConfirm=${async () => {
-    toast(`Deleted ${count(await deleteAll(bucket, keys, setDone), 'object')}`);
-    onDeleted();
-  }}>
-    <p>${keys.length === 1 ? html`Delete <strong>${keys[0]}</strong>?` : `Delete ${number(keys.length)} selected items?`}
-      ${folders > 0 && ` Everything in ${count(folders, 'folder')} is deleted too.`}</p>
-    <p class="quiet">${versioning.data === 'Enabled'
-      ? 'This bucket keeps old versions, so you can restore them.'
-      : versioning.data !== undefined && 'This bucket keeps no old versions: they cannot be restored.'}</p>
-    ${done > 0 && html`<p role="status">${number(done)} deleted</p>`}
-  <//>`;
 }

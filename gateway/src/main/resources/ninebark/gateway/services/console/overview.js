@@ -1,7 +1,7 @@
 import {link} from './address.js';
-import {admin} from './api.js';
+import {admin, may} from './api.js';
 import {Loaded, Meter, Source, State, Table, html, useData} from './components.js';
-import {ago, bytes, count, millis, number, percent, span, time} from './format.js';
+import {ago, bytes, count, millis, number, percent, sentence, span, time} from './format.js';
 import {SlowRequests} from './slow-requests.js';
 
 /** The state of the store, and what to do first. It says the same as the command 'ninebark status'. */
@@ -33,13 +33,11 @@ export function Headline({status}) {
   return html`<section class=${`notice ${status.health} stack`}>
     <h1>${status.headline}</h1>
     ${isFirstAbove && html`<p><${Remedy} text=${first.remedy} /></p>`}
-    ${listed.length > 0 && html`<ul class="findings">${listed.map((finding, index) => html`<li>
+    ${listed.length > 0 && html`<ul class="findings">${listed.map((finding, index) => html`<li class=${finding.level}>
       <${State} level=${finding.level === 'ok' ? 'none' : finding.level}><span>${sentence(finding.what)} ${finding.remedy !== listed[index + 1]?.remedy && html`<${Remedy} text=${finding.remedy} />`}</span><//>
     </li>`)}</ul>`}
   </section>`;
 }
-
-const sentence = text => `${text[0].toUpperCase()}${text.slice(1)}.`;
 
 /** The next step, which is a command or a sentence. */
 function Remedy({text}) {
@@ -53,6 +51,8 @@ const MINUTES = 60;
 
 /** The requests of this gateway in the last hour, minute by minute. */
 function Requests({periods}) {
+  const mayExplain = useData(() => may(['ninebark:ExplainAccess'])).data?.[0];
+  const latency = value => (mayExplain ? html`<${To} page="overview" path=${['slow']}>${millis(value)}<//>` : millis(value));
   const thisMinute = Math.floor(Date.now() / 60000);
   const minutes = new Map(periods.map(one => [Math.floor(new Date(one.start) / 60000), one]));
   const most = Math.max(10, ...periods.map(one => one.requests));
@@ -72,8 +72,8 @@ function Requests({periods}) {
       <span class="quiet">full height: ${count(most, 'request')} per minute</span></div>
     <div class="figures">
       <p><span class="figure">${last ? rate(last.requests / 60) : '0'}</span> per second</p>
-      ${last && html`<p><span class="figure"><${To} page="overview" path=${['slow']}>${millis(last.medianMillis)}<//></span> to the first byte, median</p>
-      <p><span class="figure"><${To} page="overview" path=${['slow']}>${millis(last.slowMillis)}<//></span> 99th percentile</p>`}
+      ${last && html`<p><span class="figure">${latency(last.medianMillis)}</span> to the first byte, median</p>
+      <p><span class="figure">${latency(last.slowMillis)}</span> 99th percentile</p>`}
       <p><span class="figure">${number(failures)}</span> failed by server errors</p>
       <p><span class="figure">${bytes(last ? last.receivedBytes / 60 : 0)}/s</span> in</p>
       <p><span class="figure">${bytes(last ? last.sentBytes / 60 : 0)}/s</span> out</p>
@@ -88,12 +88,13 @@ const rate = value => (value >= 10 ? number(Math.round(value)) : value.toFixed(1
 
 function Capacity({status}) {
   const {space, forecast} = status;
+  const {usableBytes, usableBytesWhenHealthy} = status.classes.find(one => one.names.includes('STANDARD'));
   const [used, size] = space ? [space.usedBytes, space.sizeBytes] : [status.usedBytes, status.capacityBytes];
   return html`<section class="panel"><h2>Disk space</h2>
     <p class="figure"><${To} page="cluster">${bytes(used)}<//> <small>of ${bytes(size)} used (${percent(used, size).toFixed(1)} %)</small></p>
     <${Meter} label="Used disk space" part=${used} whole=${size} />
     ${space && html`<${SpaceParts} space=${space} />`}
-    <p class="quiet">About ${bytes(status.classes.find(one => one.names.includes('STANDARD')).usableBytes)} are usable for more objects.</p>
+    <p class="quiet">About ${bytes(usableBytes)} are usable for more objects${usableBytesWhenHealthy > usableBytes && `, and ${bytes(usableBytesWhenHealthy)} once all disks work again`}.</p>
     ${forecast && html`<p><${State} level="warning">Full in ${span((new Date(forecast.fullAt) - Date.now()) / 1000)}, if usage keeps growing at the rate measured since ${time(forecast.since)}.<//></p>`}
     <${Source} command="status" metrics=${['disk_used_bytes', 'disk_garbage_bytes']} />
   </section>`;
@@ -116,6 +117,8 @@ export const namesOf = ({names}) => (names.length > 3 ? `${names[0]} and ${names
 export const levelOf = ({remainingRedundancy, usualRedundancy, completeGroups, groups}) =>
   remainingRedundancy < Math.min(1, usualRedundancy) ? 'critical' : remainingRedundancy < usualRedundancy || completeGroups < groups ? 'warning' : 'ok';
 
+const mayFail = ({remainingRedundancy: now, usualRedundancy: usual}) => `${now > 0 ? `any ${now}` : 'none'}${now < usual ? `, usually ${usual}` : ''}`;
+
 const tenths = nines => nines === undefined ? '–' : (Math.floor(nines * 10) / 10).toFixed(1);
 
 function Durability({status, live}) {
@@ -131,7 +134,7 @@ function Durability({status, live}) {
       {name: 'class', of: namesOf},
       {name: 'drives that may fail now', number: true, of: one => one.tolerance
         ? html`<${State} level=${levelOf(one.tolerance)}>
-            <${To} page="cluster">${one.tolerance.usualRedundancy > 0 ? `${one.tolerance.remainingRedundancy} of ${one.tolerance.usualRedundancy}` : 'none'}<//><//>`
+            <${To} page="cluster">${mayFail(one.tolerance)}<//><//>`
         : one.refusal},
       {name: 'nines', number: true, of: one => tenths(nines.get(one.names[0])?.nines)},
       {name: 'when healthy and full', number: true, of: one => tenths(nines.get(one.names[0])?.ninesWhenFull)},
@@ -169,7 +172,7 @@ function Work({status: {work, disks}}) {
   const failing = workers.filter(([, {failure}]) => failure);
   return html`<section class="panel"><h2>Background work</h2>
     <dl class="facts">
-      <dt>repair</dt><dd><${To} page="cluster">${waiting ? `${count(waiting, 'stripe')} waiting, the oldest was queued ${ago(work.oldestRepair)}` : begins ? `begins ${ago(begins)}, if an offline disk does not return` : 'nothing to repair'}<//></dd>
+      <dt>repair</dt><dd><${To} page="cluster">${waiting ? `${count(waiting, 'stripe')} waiting, the oldest was queued ${ago(work.oldestRepair)}` : begins ? `begins ${ago(begins)}, if an offline disk does not return` : disks.some(disk => disk.state === 'offline') ? 'none is running, and a disk is offline' : 'nothing to repair'}<//></dd>
       <dt>verified</dt><dd>${work.oldestUnverified ? `all data was read within ${ago(work.oldestUnverified).replace(' ago', '')}` : 'not completely yet'}</dd>
       <dt>rebalancing</dt><dd><${To} page="cluster">${work.movingGroups ? `${count(work.movingGroups, 'placement group')} moving` : 'idle'}<//></dd>
       <dt>lifecycle</dt><dd><${To} page="lifecycle">${work.lifecycleOverdueSeconds > 3600 ? 'late' : 'on time'}<//></dd>

@@ -95,7 +95,7 @@ export function Policy({name: arn}) {
     const found = await iam('ListEntitiesForPolicy', {PolicyArn: arn});
     return ['User', 'Group', 'Role'].flatMap(kind => allOf(found, `Policy${kind}s/member`).map(one => ({kind, key: valueOf(one, `${kind}Name`)})));
   }, [arn]);
-  const rights = useData(() => may(['iam:CreatePolicyVersion'], ['iam:DeletePolicy']));
+  const rights = useData(() => may(...['iam:CreatePolicyVersion', 'iam:DeletePolicy'].map(action => [[action, 'iam:ListPolicyVersions', 'iam:DeletePolicyVersion']])));
   const [mayChange, mayDelete] = isBuiltIn ? [] : rights.data ?? [];
   const save = async () => {
     const versions = await iamList('ListPolicyVersions', 'Versions', {PolicyArn: arn});
@@ -103,7 +103,7 @@ export function Policy({name: arn}) {
       const oldest = versions.find(one => valueOf(one, 'IsDefaultVersion') !== 'true');
       await iam('DeletePolicyVersion', {PolicyArn: arn, VersionId: valueOf(oldest, 'VersionId')});
     }
-    await iam('CreatePolicyVersion', {PolicyArn: arn, PolicyDocument: text, SetAsDefault: true});
+    await iam('CreatePolicyVersion', {PolicyArn: arn, PolicyDocument: text ?? policy.data.document, SetAsDefault: true});
     toast('Saved. The policy applies to all requests from now on.');
     setText();
     await policy.reload();
@@ -117,7 +117,7 @@ export function Policy({name: arn}) {
   };
   return html`<${Loaded} from=${policy}>${({version, document}) => html`
     <div class="head"><div><h1>${arn.split('/').at(-1)}</h1><code class="quiet">${arn}</code></div>
-      ${mayDelete && html`<button onClick=${() => setDeleting(true)}>Delete policy</button>`}</div>
+      ${mayDelete && holders.data?.length === 0 && html`<button onClick=${() => setDeleting(true)}>Delete policy</button>`}</div>
     <section class="panel"><h2>${isBuiltIn ? 'Text' : `Text (version ${version.slice(1)})`}</h2>
       ${mayChange
         ? html`<${Form} submit="Save" onSubmit=${save}><${PolicyEditor} text=${text ?? document} onChange=${setText} /><//>`
@@ -130,6 +130,6 @@ export function Policy({name: arn}) {
       ]} />`}<//>
     </section>
     ${isDeleting && html`<${Confirm} title="Delete this policy?" action="Delete policy" onClose=${() => setDeleting(false)} onConfirm=${remove}>
-      <p>You must first detach it from all users, groups and roles.</p><//>`}
+      <p>No user, group or role has it.</p><//>`}
   `}<//>`;
 }

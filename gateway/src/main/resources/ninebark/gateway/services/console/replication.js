@@ -71,7 +71,8 @@ const PROGRESS = [
 /** The number of versions that could not be replicated, which opens their list. Without a bucket, those that this site lacks. */
 function Missing({total, bucket, target}) {
   const [isOpen, setOpen] = useState(false);
-  return html`${total > 0 ? html`<button class="link" onClick=${() => setOpen(true)}>${count(total, 'version')}</button>` : '0'}
+  const mayList = useData(async () => total > 0 && (await may(['ninebark:InspectObjects']))[0], [total > 0]).data;
+  return html`${mayList ? html`<button class="link" onClick=${() => setOpen(true)}>${count(total, 'version')}</button>` : number(total)}
     ${isOpen && html`<${MissingList} bucket=${bucket} target=${target} onClose=${() => setOpen(false)} />`}`;
 }
 

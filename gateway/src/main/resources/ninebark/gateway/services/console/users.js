@@ -1,17 +1,20 @@
 import {link} from './address.js';
-import {iam, iamList, may, s3Xml, allOf, valueOf} from './api.js';
+import {endpointOf, iam, iamList, may, s3Xml, allOf, valueOf} from './api.js';
 import {Check, Confirm, Copyable, Dialog, Field, Form, Loaded, State, Table, attempt, html, toast, useData} from './components.js';
 import {ago, time} from './format.js';
-import {HolderPolicies, removePolicies} from './holder-policies.js';
+import {HolderPolicies, removePolicies, toRemovePolicies} from './holder-policies.js';
 import {bucketPolicy, pretty} from './policy-text.js';
 import {useState} from './preact.js';
+
+/** The limit of IAM for one user. */
+const MAX_KEYS = 2;
 
 /** All users, with a form that creates one for an application. */
 export function Users({session}) {
   const [filter, setFilter] = useState('');
   const [isCreating, setCreating] = useState(false);
   const users = useData(() => iamList('ListUsers', 'Users'));
-  const rights = useData(() => may(['iam:CreateUser']));
+  const rights = useData(() => may([['iam:CreateUser', 'iam:PutUserPolicy', 'iam:CreateAccessKey']]));
   return html`<section class="panel">
     <div class="head"><h1>Users</h1><div class="actions">
       <input type="search" aria-label="Find users" placeholder="Find" value=${filter} onInput=${event => setFilter(event.target.value)} />
@@ -85,7 +88,7 @@ function NewUser({session, onClose}) {
 function KeyOnce({title, value, session, onClose}) {
   const settings = `AWS_ACCESS_KEY_ID=${value.id}
 AWS_SECRET_ACCESS_KEY=${value.secret}
-AWS_ENDPOINT_URL=${location.protocol}//${location.hostname}:${session.port}
+AWS_ENDPOINT_URL=${endpointOf(session)}
 AWS_REGION=${session.region}`;
   return html`<${Dialog} title=${title} onClose=${onClose}>
     <p class="notice warning">Copy the secret key now. It is not shown again.</p>
@@ -103,8 +106,9 @@ const lastUse = id => iam('GetAccessKeyLastUsed', {AccessKeyId: id}).then(found 
 export function User({name, session}) {
   const [dialog, setDialog] = useState();
   const user = useData(async () => valueOf(await iam('GetUser', {UserName: name}), 'User/Arn'), [name]);
-  const rights = useData(() => may(['iam:CreateAccessKey'], ['iam:UpdateAccessKey'], ['iam:DeleteAccessKey'], ['iam:DeleteUser'], ['iam:AddUserToGroup']));
-  const [mayCreateKey, mayDisable, mayDeleteKey, mayDelete, mayJoin] = rights.data ?? [];
+  const rights = useData(() => may(['iam:CreateAccessKey'], ['iam:UpdateAccessKey'], ['iam:DeleteAccessKey'], ['iam:AddUserToGroup'], ['iam:RemoveUserFromGroup'],
+    [['iam:DeleteUser', 'iam:ListAccessKeys', 'iam:DeleteAccessKey', 'iam:ListGroupsForUser', 'iam:RemoveUserFromGroup', ...toRemovePolicies('User')]]));
+  const [mayCreateKey, mayDisable, mayDeleteKey, mayJoin, mayLeave, mayDelete] = rights.data ?? [];
   const keys = useData(async () => Promise.all((await iamList('ListAccessKeys', 'AccessKeyMetadata', {UserName: name})).map(async key => ({
     key: valueOf(key, 'AccessKeyId'), active: valueOf(key, 'Status') === 'Active', created: valueOf(key, 'CreateDate'), used: await lastUse(valueOf(key, 'AccessKeyId')),
   }))), [name]);
@@ -128,7 +132,7 @@ export function User({name, session}) {
     </div></div>
     <div class="grid">
       <section class="panel">
-        <div class="head"><h2>Access keys</h2>${mayCreateKey && html`<button onClick=${() => attempt(async () => setDialog(await newKey(name)))}>New key</button>`}</div>
+        <div class="head"><h2>Access keys</h2>${mayCreateKey && keys.data?.length < MAX_KEYS && html`<button onClick=${() => attempt(async () => setDialog(await newKey(name)))}>New key</button>`}</div>
         <${Loaded} from=${keys}>${all => html`<${Table} caption="Access keys" empty="Without a key, this user cannot log in."
           rows=${all}
           columns=${[
@@ -147,7 +151,7 @@ export function User({name, session}) {
         <h2>Groups</h2>
         <${Loaded} from=${groups}>${all => html`
           <${Chips} label="Groups" of=${all.map(group => valueOf(group, 'GroupName'))} href=${group => link('access', ['groups', group])}
-            onRemove=${mayJoin && (group => attempt(async () => { await iam('RemoveUserFromGroup', {UserName: name, GroupName: group}); await groups.reload(); }))} />
+            onRemove=${mayLeave && (group => attempt(async () => { await iam('RemoveUserFromGroup', {UserName: name, GroupName: group}); await groups.reload(); }))} />
           ${mayJoin && html`<${Choose} label="Add to a group" load=${async () => (await iamList('ListGroups', 'Groups')).map(group => valueOf(group, 'GroupName'))}
             without=${all.map(group => valueOf(group, 'GroupName'))} onChoose=${group => attempt(async () => { await iam('AddUserToGroup', {UserName: name, GroupName: group}); await groups.reload(); })} />`}
         `}<//>

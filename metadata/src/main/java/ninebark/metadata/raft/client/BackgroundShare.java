@@ -1,7 +1,6 @@
 package ninebark.metadata.raft.client;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,6 +8,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import ninebark.metadata.Reply;
 import ninebark.metadata.raft.IndexLimits;
+import ninebark.storagenode.Interruptibly;
 
 /**
  * Keeps background work within a tenth of the index's queue, so that no client is refused because
@@ -73,8 +73,7 @@ final class BackgroundShare {
             "the index did not respond to earlier background work within " + timeout);
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for the index's queue");
+      throw Interruptibly.failure("interrupted while waiting for the index's queue");
     }
   }
 }

@@ -1,7 +1,6 @@
 package ninebark.metadata.raft.client;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +13,7 @@ import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.raft.transport.ReplicaConnections;
 import ninebark.metadata.raft.transport.ReplicaService.Kind;
+import ninebark.storagenode.Interruptibly;
 
 /** Asks the servers of an index for their wall clocks, all at the same time. */
 final class ClockPoll {
@@ -58,8 +58,7 @@ final class ClockPoll {
       } catch (ExecutionException _) {
         // The server is offline.
       } catch (InterruptedException _) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException("interrupted while reading the clocks of the machines");
+        throw Interruptibly.failure("interrupted while reading the clocks of the machines");
       }
     }
     long elapsedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sentNanos);

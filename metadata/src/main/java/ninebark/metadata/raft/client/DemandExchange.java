@@ -19,8 +19,8 @@ import ninebark.storagenode.background.Worker;
  *
  * <p>A member tells all replicas for how long it stays {@linkplain Activity awake}, and learns the
  * same from them. It does so as soon as it wakes, and needs no leader for it. Only the remaining
- * time is passed on, so members cannot keep each other awake. Nobody calls a gateway without a
- * replica, which therefore keeps asking at rest.
+ * time is passed on, so members cannot keep each other awake. A gateway without a replica cannot
+ * receive that message, so a replica that wakes has it {@linkplain #exchangeNow ask}.
  *
  * <p>A cluster does not rest while a replica is silent, or before its upgrade from release 0.3.0 is
  * finished, because the members of that release expect the others to be awake.
@@ -40,14 +40,25 @@ public final class DemandExchange implements Worker.Owner, AutoCloseable {
   private final String self;
   private final BackgroundLoop loop =
       new BackgroundLoop("demand of members", Cost.CONSTANT, INTERVAL, this::run);
+  private final Runnable callGateways;
   private boolean isUpgraded;
+
+  /** True if the others were resting in the last round, or were about to. */
+  private boolean wasQuiet;
 
   /**
    * @param replicas returns those on the list of members, whether they vote or not
    * @param self the name of this member
+   * @param callGateways lets the gateways without a replica call {@link #exchangeNow}; it must not
+   *     wait
    */
   public DemandExchange(
-      Index index, LeaderClient client, Supplier<List<IndexPeer>> replicas, String self) {
+      Index index,
+      LeaderClient client,
+      Supplier<List<IndexPeer>> replicas,
+      String self,
+      Runnable callGateways) {
+    this.callGateways = callGateways;
     this.index = index;
     this.client = client;
     this.replicas = replicas;
@@ -57,6 +68,10 @@ public final class DemandExchange implements Worker.Owner, AutoCloseable {
 
   public void start() {
     loop.start(activity);
+  }
+
+  public void exchangeNow() {
+    loop.wake();
   }
 
   /** Keeps a process awake as long as its peer, and returns its own remaining time. */
@@ -77,14 +92,19 @@ public final class DemandExchange implements Worker.Owner, AutoCloseable {
     var others =
         all.stream().filter(one -> !one.id().equals(self)).map(IndexPeer::address).toList();
     long sentMillis = activity.awakeTime().toMillis();
+    boolean isQuiet = sentMillis <= 2 * INTERVAL.toMillis();
+    if (wasQuiet && !isQuiet && others.size() < all.size()) {
+      callGateways.run();
+    }
+    wasQuiet = isQuiet;
     var answers = client.queryEach(others, new Query.ShareDemand(sentMillis));
     answers.values().forEach(millis -> follow(activity, millis));
     if (!answers.keySet().containsAll(others)) {
       activity.noteDemand();
     }
-    loop.dueIn(others.size() < all.size() ? Activity.PEER_INTERVAL : INTERVAL);
-    // If the others rest or are about to, new demand must reach them at once.
-    return sentMillis > 2 * INTERVAL.toMillis() ? INTERVAL : MIN_PAUSE;
+    loop.dueIn(Activity.PEER_INTERVAL);
+    // New demand must reach resting members at once.
+    return isQuiet ? MIN_PAUSE : INTERVAL;
   }
 
   /** Returns true if all replicas understand the exchange, and keeps this process awake. */

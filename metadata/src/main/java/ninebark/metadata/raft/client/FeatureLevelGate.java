@@ -1,7 +1,6 @@
 package ninebark.metadata.raft.client;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
@@ -11,6 +10,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.raft.Features;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.Failures;
@@ -128,12 +128,7 @@ public final class FeatureLevelGate implements AutoCloseable {
           throw failure;
         }
       }
-      try {
-        Thread.sleep(RETRY_INTERVAL);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException("interrupted while querying the replicas of the index");
-      }
+      Interruptibly.sleep(RETRY_INTERVAL, "interrupted while querying the replicas of the index");
     }
   }
 
@@ -222,12 +217,15 @@ public final class FeatureLevelGate implements AutoCloseable {
   }
 
   private void raise() throws IOException {
+    boolean isNewStore = index.query(new Query.ReadClusterMap()).isEmpty();
     index.submit(new Command.RaiseFeatureLevel(features.level()));
     clusterLevel = features.level();
     refusalEnd = Deadline.after(Duration.ZERO);
-    LOG.info(
-        "the index uses the formats of feature level {}, which older releases cannot read",
-        clusterLevel);
+    if (!isNewStore) {
+      LOG.info(
+          "the index uses the formats of feature level {}, which older releases cannot read",
+          clusterLevel);
+    }
   }
 
   /** Returns the state of the upgrade to this release. */

@@ -1,7 +1,6 @@
 package ninebark.metadata.raft.client;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.file.FileStore;
 import java.time.Duration;
 import java.util.Collection;
@@ -14,6 +13,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.IndexFullException;
 import ninebark.metadata.Query;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
@@ -206,8 +206,7 @@ public final class FreeSpaceGuard implements AutoCloseable {
     try {
       return task.get();
     } catch (InterruptedException closing) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while shrinking the index");
+      throw Interruptibly.failure("interrupted while shrinking the index");
     } catch (ExecutionException failure) {
       throw new IOException("cannot shrink the index", failure.getCause());
     }

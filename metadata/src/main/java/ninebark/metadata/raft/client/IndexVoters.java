@@ -1,7 +1,6 @@
 package ninebark.metadata.raft.client;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,6 +22,7 @@ import ninebark.metadata.raft.health.ProbeReply;
 import ninebark.metadata.raft.transport.IndexTransport;
 import ninebark.metadata.raft.transport.ReplicaConnection;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
@@ -434,12 +434,7 @@ public final class IndexVoters implements AutoCloseable {
   }
 
   private static void pause(String interrupted) throws IOException {
-    try {
-      Thread.sleep(50);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException(interrupted);
-    }
+    Interruptibly.sleep(Duration.ofMillis(50), interrupted);
   }
 
   /**

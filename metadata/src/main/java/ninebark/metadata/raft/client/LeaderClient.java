@@ -1,7 +1,6 @@
 package ninebark.metadata.raft.client;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +27,7 @@ import ninebark.metadata.raft.transport.ReplicaConnections;
 import ninebark.metadata.raft.transport.ReplicaService;
 import ninebark.metadata.raft.transport.ReplicaService.Kind;
 import ninebark.metadata.rows.EntryFormat;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.client.RaftClient;
@@ -224,8 +224,7 @@ public final class LeaderClient implements AutoCloseable {
       var response = router.send(Kind.QUERY, QueryFormat.encode(query)).get();
       return QueryResponseFormat.decode(query, response);
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while querying the index");
+      throw Interruptibly.failure("interrupted while querying the index");
     } catch (ExecutionException failed) {
       throw new IOException(Failures.describe(failed.getCause()), failed.getCause());
     }
@@ -278,8 +277,7 @@ public final class LeaderClient implements AutoCloseable {
       } catch (ExecutionException _) {
         // That replica is offline.
       } catch (InterruptedException _) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException("interrupted while querying the replicas of the index");
+        throw Interruptibly.failure("interrupted while querying the replicas of the index");
       }
     }
     return results;

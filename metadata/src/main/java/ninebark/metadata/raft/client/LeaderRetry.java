@@ -1,13 +1,13 @@
 package ninebark.metadata.raft.client;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import ninebark.metadata.Query;
 import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.raft.MovedException;
 import ninebark.metadata.raft.RenamingException;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 
 /** Retries a query until its deadline, because the leader may change meanwhile. */
@@ -53,11 +53,6 @@ public final class LeaderRetry {
   }
 
   private static void pause() throws IOException {
-    try {
-      Thread.sleep(RETRY_INTERVAL);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while querying the index");
-    }
+    Interruptibly.sleep(RETRY_INTERVAL, "interrupted while querying the index");
   }
 }

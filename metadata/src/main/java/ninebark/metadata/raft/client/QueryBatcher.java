@@ -1,7 +1,6 @@
 package ninebark.metadata.raft.client;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,6 +13,7 @@ import ninebark.metadata.message.QueryFormat;
 import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.raft.IndexMetrics;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 
 /**
@@ -68,8 +68,7 @@ public final class QueryBatcher {
     try {
       return QueryResponseFormat.decode(query, queued.response.get());
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while querying the index");
+      throw Interruptibly.failure("interrupted while querying the index");
     } catch (ExecutionException failed) {
       throw new IOException(Failures.describe(failed.getCause()), failed.getCause());
     }

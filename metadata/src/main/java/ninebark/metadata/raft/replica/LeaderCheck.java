@@ -1,7 +1,6 @@
 package ninebark.metadata.raft.replica;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -14,6 +13,7 @@ import ninebark.metadata.raft.replica.MajorityPoll.Responses;
 import ninebark.metadata.raft.transport.NotLeaderException;
 import ninebark.metadata.raft.transport.ReplicaConnections;
 import ninebark.metadata.raft.transport.ReplicaService.Kind;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -124,8 +124,7 @@ final class LeaderCheck {
         }
         return settings.isEmpty() ? 0 : newestSettings(settings.get().log());
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException("interrupted while confirming the leader of the index");
+        throw Interruptibly.failure("interrupted while confirming the leader of the index");
       } catch (ExecutionException e) {
         throw new NotLeaderException(Failures.describe(e.getCause()));
       }

@@ -888,7 +888,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       // A failed flush would restart the member, while the replica can wait for room.
       return;
     }
-    long changeCount = rows.changeCounter().get();
+    var changes = rows.changeCounter().get();
+    long changeCount = changes.ofData() + changes.ofSnapshots();
     if (changeCount == shrunkChangeCount && reserve().shortage().isPresent()) {
       // Nothing was deleted, and another program might take what the reserve lends.
       return;
@@ -956,10 +957,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   @Override
-  public Optional<Long> changeCount() {
-    return bounds().equals(PartitionBounds.ALL)
-        ? Optional.of(rows.changeCounter().get())
-        : Optional.empty();
+  public Optional<IndexSnapshots.Changes> changeCount() {
+    return Optional.of(rows.changeCounter().get());
   }
 
   @Override

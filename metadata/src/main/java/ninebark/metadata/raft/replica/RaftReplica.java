@@ -2,7 +2,6 @@ package ninebark.metadata.raft.replica;
 
 import java.io.File;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashMap;
@@ -47,6 +46,7 @@ import ninebark.metadata.ratis.NoNetwork;
 import ninebark.metadata.ratis.RatisInternals;
 import ninebark.metadata.ratis.SyncedGrpc;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
@@ -778,12 +778,7 @@ final class RaftReplica implements AutoCloseable {
   }
 
   private static void pause(Duration duration) throws IOException {
-    try {
-      Thread.sleep(duration);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the index started or closed");
-    }
+    Interruptibly.sleep(duration, "interrupted while the index started or closed");
   }
 
   /**
@@ -892,8 +887,7 @@ final class RaftReplica implements AutoCloseable {
       snapshot().get(SNAPSHOT_SECONDS, TimeUnit.SECONDS);
       logPurge.purgeBefore(stateMachine.snapshotIndex());
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the log of the index was purged");
+      throw Interruptibly.failure("interrupted while the log of the index was purged");
     } catch (ExecutionException | TimeoutException e) {
       throw new IOException("cannot purge the log of the index: " + Failures.describe(e), e);
     }

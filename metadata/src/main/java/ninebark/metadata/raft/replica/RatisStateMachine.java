@@ -297,7 +297,7 @@ final class RatisStateMachine extends BaseStateMachine {
               } else if (!rows.bounds().equals(before)) {
                 partitions.orElseThrow().changed(before, rows.bounds());
               }
-              rows.changeCounter().add(decoded.commands(), changes);
+              rows.changeCounter().add(decoded.commands(), changes, rows.store().live());
               yield new EntryOutcome.Replies(replies, began - received, System.nanoTime() - began);
             }
             case IndexStateMachine.Outcome.RepliesExpired() -> {

@@ -619,7 +619,7 @@ public final class SelfRepairingIndex
   }
 
   @Override
-  public Optional<Long> changeCount() throws IOException {
+  public Optional<IndexSnapshots.Changes> changeCount() throws IOException {
     return withReplica(RaftIndex::changeCount);
   }
 

@@ -1,7 +1,6 @@
 package ninebark.metadata.raft.revert;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
@@ -11,6 +10,7 @@ import ninebark.metadata.raft.storage.LogHistory.Commit;
 import ninebark.metadata.raft.transport.ReplicaService.Kind;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rows.RecordRow;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.record.RecordCodec;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -74,8 +74,7 @@ public record LogComparison(String sender, Optional<Commit> commit, Optional<Lon
               .get();
       return RESULT.decode(KEY, response);
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while comparing logs of the index");
+      throw Interruptibly.failure("interrupted while comparing logs of the index");
     } catch (ExecutionException e) {
       throw new IOException(Failures.describe(e.getCause()), e.getCause());
     }

@@ -1,7 +1,6 @@
 package ninebark.metadata.raft.revert;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +22,7 @@ import ninebark.metadata.raft.storage.ReplicaRows;
 import ninebark.metadata.ratis.HardState;
 import ninebark.metadata.ratis.RequestGuard;
 import ninebark.metadata.rocks.AppliedPosition;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
@@ -150,8 +150,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
         throw refusal("is starting");
       }
     } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the index started");
+      throw Interruptibly.failure("interrupted while the index started");
     }
   }
 

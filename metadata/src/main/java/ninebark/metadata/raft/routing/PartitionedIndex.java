@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
@@ -857,10 +858,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   }
 
   Optional<Bucket> current(BucketId id) throws IOException {
-    var found =
-        first.query(new Query.ListAllBuckets(id, 1)).stream()
-            .filter(bucket -> bucket.id().equals(id))
-            .findFirst();
+    var found = AllBuckets.find(first, id);
     found.ifPresent(this::remember);
     return found;
   }

@@ -4,13 +4,17 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.metadata.Command;
 import ninebark.metadata.Report;
+import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.Family;
+import ninebark.metadata.rows.Rows;
+import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.metadata.state.Draft;
+import ninebark.metadata.state.PartitionState;
 import ninebark.storagenode.background.Activity;
 
 /**
- * Counts the applied commands whose effect a recovery from an older snapshot would miss. The
+ * Counts the applied entries whose effect a recovery from an older snapshot would miss. The
  * housekeeping of workers does not count, because they do it again after a recovery.
  *
  * <p>Threads: one counts; any may read.
@@ -19,6 +23,8 @@ public final class ChangeCounter {
   /** The start differs from that of any replica which this process has opened before. */
   private final AtomicLong count = new AtomicLong(System.nanoTime());
 
+  private final AtomicLong deletedFileCount = new AtomicLong();
+
   private volatile Activity activity = Activity.constant();
 
   /** Reports all further entries to a process. Housekeeping does not keep that process awake. */
@@ -26,15 +32,33 @@ public final class ChangeCounter {
     activity = process;
   }
 
-  /** Counts the commands of an entry, once its changes are written. */
-  public void add(List<Command<?>> commands, Draft changes) {
-    int added = 0;
-    for (var command : commands) {
-      added += isHousekeeping(command) ? 0 : 1;
-    }
+  /**
+   * Counts an entry, once its changes are written.
+   *
+   * @param rows are read instead of the draft, whose budget may be used up
+   */
+  public void add(List<Command<?>> commands, Draft changes, Rows rows) {
     // Deleted parts count as referenced until garbage collection has removed their rows.
-    count.addAndGet(added == 0 && changes.isChanged(Family.PARTS) ? 1 : added);
-    if (added > 0 && !commands.stream().allMatch(each -> isHousekeeping(each) || isOfCopy(each))) {
+    boolean isChange = changes.isChanged(Family.PARTS);
+    boolean isDemand = false;
+    // After the first command of a client, the others need not be examined.
+    for (int at = 0; at < commands.size() && !isDemand; at++) {
+      var command =
+          commands.get(at) instanceof Command.InPartition(var _, var inner)
+              ? CommandFormat.decode(inner)
+              : commands.get(at);
+      if (isHousekeeping(command)) {
+        continue;
+      }
+      if (!isInSnapshotBucket(command, rows)) {
+        isChange = true;
+        isDemand = !isOfCopy(command);
+      } else if (command instanceof Command.DeleteObject) {
+        deletedFileCount.incrementAndGet();
+      }
+    }
+    count.addAndGet(isChange ? 1 : 0);
+    if (isDemand) {
       activity.noteDemand();
     } else {
       activity.noteChange();
@@ -52,18 +76,19 @@ public final class ChangeCounter {
     activity.noteDemand();
   }
 
-  public long get() {
-    return count.get();
+  public IndexSnapshots.Changes get() {
+    return new IndexSnapshots.Changes(count.get(), deletedFileCount.get());
   }
 
-  /**
-   * Returns true for the commands of snapshots and backups, which follow changes and are no new
-   * demand. A client that uses such a key has reported its demand with its request.
-   */
+  private static boolean isInSnapshotBucket(Command<?> command, Rows rows) {
+    return (command instanceof Command.PutObject || command instanceof Command.DeleteObject)
+        && command instanceof Command.Keyspace<?> ofKey
+        && PartitionState.bucket(rows, ofKey.bucket()).filter(SnapshotNames::isOwn).isPresent();
+  }
+
+  /** Backups, tiers and the partitions' copies of buckets follow changes, and are no new demand. */
   private static boolean isOfCopy(Command<?> command) {
-    return (command instanceof Command.PutObject put && SnapshotNames.mayBeOfSnapshot(put.key()))
-        || (command instanceof Command.DeleteObject deletion
-            && SnapshotNames.mayBeOfSnapshot(deletion.key()))
+    return command instanceof Command.CopyBucket
         || (command instanceof Command.ChangeReports(var _, var changes)
             && changes.stream().allMatch(Report::isOfArchive));
   }

@@ -3,7 +3,6 @@ package ninebark.metadata.raft.storage;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
@@ -53,6 +52,7 @@ import ninebark.metadata.state.OwnRows;
 import ninebark.metadata.state.PartitionState;
 import ninebark.metadata.state.QueryEvaluator;
 import ninebark.metadata.state.StateHash;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.Reserve;
@@ -621,8 +621,7 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
         var _ = appliedMore.awaitNanos(Math.min(left, 5_000_000));
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while waiting for applied entries");
+      throw Interruptibly.failure("interrupted while waiting for applied entries");
     } finally {
       waiterCount.decrementAndGet();
       progress.unlock();
@@ -685,8 +684,7 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
             lock.getReadLockCount() + " queries to the index did not end within " + drain);
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while closing the index");
+      throw Interruptibly.failure("interrupted while closing the index");
     }
     try (var closing = store) {
       closing.flush();

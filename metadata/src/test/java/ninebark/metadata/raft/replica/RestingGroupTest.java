@@ -36,6 +36,9 @@ class RestingGroupTest {
   private TestGroup group;
   private Index gateway;
 
+  /** Calls the member that has joined last. */
+  private volatile Runnable callGateway;
+
   @BeforeEach
   void start() throws IOException {
     group = keep(new TestGroup(folder, 3, IndexLimits.DEFAULT));
@@ -49,7 +52,12 @@ class RestingGroupTest {
 
   private void join(String name, Index index) throws IOException {
     var voters = keep(IndexVoters.connect(group.group, TestGroup.PLAINTEXT));
-    keep(new DemandExchange(index, voters.client(), group.group::peers, name)).start();
+    var exchange =
+        keep(
+            new DemandExchange(
+                index, voters.client(), group.group::peers, name, () -> callGateway.run()));
+    callGateway = exchange::exchangeNow;
+    exchange.start();
     members.add(index);
   }
 

@@ -61,6 +61,7 @@ import ninebark.metadata.raft.client.PartitionClient;
 import ninebark.metadata.raft.replica.RaftIndexTest;
 import ninebark.metadata.raft.replica.RegisterLoad;
 import ninebark.metadata.raft.replica.SimulatedSettings;
+import ninebark.metadata.raft.storage.ChangeCounter;
 import ninebark.metadata.raft.storage.MemoryQueries;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.state.ChangedObjectsTest;
@@ -98,6 +99,7 @@ class PartitionedIndexTest {
     private final AtomicInteger callsLeft;
     private final SimulatedSettings settings;
     final MemoryRows rows;
+    final ChangeCounter changes = new ChangeCounter();
     private final MemoryIndex index;
     private boolean isGone;
     Instant now = Instant.ofEpochMilli(1_000_000);
@@ -141,6 +143,7 @@ class PartitionedIndexTest {
           all.put(next.group(), new MemoryPartition(all, callsLeft, settings, copy));
         }
       }
+      changes.add(List.copyOf(commands), new Draft(rows), rows);
       return replies;
     }
 

@@ -55,6 +55,7 @@ import ninebark.metadata.raft.replica.RaftIndexTest;
 import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.SimulatedSettings;
 import ninebark.metadata.raft.routing.PartitionedIndexTest.MemoryPartition;
+import ninebark.metadata.raft.storage.ChangeCounter;
 import ninebark.metadata.recovery.IndexRecovery;
 import ninebark.metadata.recovery.RecoveryResult;
 import ninebark.metadata.rocks.AppliedPosition;
@@ -190,8 +191,16 @@ class RecoverPartitionsTest {
   private final class Replica implements IndexSnapshots.Source {
     private final MemoryRows rows;
 
-    Replica(MemoryRows rows) {
-      this.rows = rows;
+    private final ChangeCounter changes;
+
+    Replica(MemoryPartition partition) {
+      rows = partition.rows;
+      changes = partition.changes;
+    }
+
+    @Override
+    public Optional<IndexSnapshots.Changes> changeCount() {
+      return Optional.of(changes.get());
     }
 
     @Override
@@ -227,21 +236,37 @@ class RecoverPartitionsTest {
   private void snapshot(MemoryPartition... some) throws IOException {
     pass(Duration.ofMinutes(2));
     for (var partition : some) {
-      try (var snapshots =
-          new IndexSnapshots(
-              folder.resolve("copy"),
-              new Replica(partition.rows),
-              index,
-              new IndexSnapshots.Storage(
-                  stripes, "STANDARD", () -> StripeKind.of(SCHEME), () -> ++serial),
-              CLUSTER,
-              SnapshotConfig.DEFAULT,
-              () -> now,
-              new SimpleMeterRegistry())) {
+      try (var snapshots = snapshotsOf(partition)) {
         var _ = snapshots.take();
       }
     }
     pass(Duration.ofSeconds(1));
+  }
+
+  private IndexSnapshots snapshotsOf(MemoryPartition partition) {
+    return new IndexSnapshots(
+        folder.resolve("copy"),
+        new Replica(partition),
+        index,
+        new IndexSnapshots.Storage(
+            stripes, "STANDARD", () -> StripeKind.of(SCHEME), () -> ++serial),
+        CLUSTER,
+        SnapshotConfig.DEFAULT,
+        () -> now,
+        new SimpleMeterRegistry());
+  }
+
+  /** Gives each worker its turns, and fails unless a whole interval soon passes without a write. */
+  private void snapshotUntilCurrent(List<IndexSnapshots> workers) throws IOException {
+    long before = 0;
+    for (int round = 0; serial != before; round++) {
+      assertThat(round).as("intervals with snapshots").isLessThan(4);
+      before = serial;
+      pass(SnapshotConfig.DEFAULT.interval());
+      for (var worker : workers) {
+        worker.takeIfChanged();
+      }
+    }
   }
 
   private RaftIndex recover() throws IOException {
@@ -360,6 +385,21 @@ class RecoverPartitionsTest {
         .map(entry -> (Listing.Entry.Key) entry)
         .map(entry -> entry.key() + " " + entry.etag().value())
         .toList();
+  }
+
+  @Test
+  void the_snapshots_of_an_idle_index_end_but_not_before_a_recovery_would_keep_its_last_rename()
+      throws Exception {
+    var workers = List.of(snapshotsOf(third), snapshotsOf(second), snapshotsOf(first));
+    index.submit(small("a", "one"));
+    snapshotUntilCurrent(workers);
+
+    rename("a", "z");
+    snapshotUntilCurrent(workers);
+
+    try (var recovered = recover()) {
+      assertThat(objects(recovered)).containsExactly("z one");
+    }
   }
 
   @Test

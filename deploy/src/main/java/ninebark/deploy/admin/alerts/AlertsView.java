@@ -1,0 +1,51 @@
+package ninebark.deploy.admin.alerts;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import ninebark.deploy.setup.config.ReceiverConfig;
+import ninebark.deploy.setup.text.Table;
+
+/**
+ * Response of the admin endpoint about alerts.
+ *
+ * @param incidentSince the beginning of the oldest open incident
+ * @param incidents the headlines of all that are open
+ */
+record AlertsView(
+    List<Receiver> receivers, Optional<Instant> incidentSince, List<String> incidents) {
+  /**
+   * @param address without secrets
+   * @param isRemovable false if the configuration names it
+   * @param failure of the last delivery, which is being retried
+   */
+  record Receiver(
+      String name,
+      ReceiverConfig.Kind kind,
+      String address,
+      boolean isRemovable,
+      Optional<String> failure) {}
+
+  /** Response to a command. */
+  record Reply(String text) {}
+
+  String text() {
+    if (receivers.isEmpty()) {
+      return "Nobody receives alerts. See 'ninebark alerts add --help'.\n";
+    }
+    var table = new Table("receiver", "kind", "address", "declared by", "failure");
+    for (var one : receivers) {
+      table.row(
+          one.name,
+          one.kind,
+          one.address,
+          one.isRemovable ? "command" : "configuration",
+          one.failure.orElse("-"));
+    }
+    return table.text()
+        + (incidents.isEmpty()
+            ? "\nNo incident is open."
+            : "\nOpen incidents:\n  " + String.join("\n  ", incidents))
+        + "\n";
+  }
+}

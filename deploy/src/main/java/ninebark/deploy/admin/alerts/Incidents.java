@@ -1,0 +1,345 @@
+package ninebark.deploy.admin.alerts;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import ninebark.deploy.admin.alerts.AlertState.Incident;
+import ninebark.deploy.admin.status.Finding;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * Turns the findings of one gateway into incidents and messages.
+ *
+ * <p>A finding counts when it has lasted for the delay of its {@link AlertRule}. It causes a
+ * message if it has a mark that no gateway has announced yet. Each gateway that sees an open
+ * incident is a witness of it, and the last witness sends the all-clear. So gateways with different
+ * views do not contradict each other.
+ *
+ * <p>Threads: one at a time.
+ */
+final class Incidents {
+  static final Duration REMINDER_INTERVAL = Duration.ofDays(1);
+
+  /** The time for which a machine may be away after a planned stop. It covers a reboot. */
+  static final Duration RESTART_TIME = Duration.ofMinutes(10);
+
+  /** A planned stop is over when its machine has not been missed for this time. */
+  private static final Duration RETURN_TIME = Duration.ofSeconds(30);
+
+  /**
+   * A fault explains impairments and symptoms only for this time after a message, because it may
+   * last for weeks.
+   */
+  private static final Duration EXPLANATION_TIME = Duration.ofHours(2);
+
+  /** Nothing is known about most of a longer time between two observations. */
+  private static final Duration MAX_STEP = Duration.ofSeconds(15);
+
+  private final String self;
+  private final Map<Mark, MarkTimer> timers = new HashMap<>();
+  private final Map<String, Timer> plannedStops = new HashMap<>();
+
+  /** The age of each announcement by this gateway's own count, which no wrong clock affects. */
+  private final Map<Instant, Duration> ages = new HashMap<>();
+
+  private List<Finding> findings = List.of();
+
+  private record Mark(String topic, String name) {}
+
+  /** Adds up the time for which something was present, so that a flapping fault counts too. */
+  private static class Timer {
+    Duration present = Duration.ZERO;
+    Duration absent = Duration.ZERO;
+    boolean isPresent;
+
+    void advance(boolean isPresentNow, Duration step) {
+      present = isPresent && isPresentNow ? present.plus(step) : present;
+      absent = isPresent || isPresentNow ? Duration.ZERO : absent.plus(step);
+      isPresent = isPresentNow;
+    }
+  }
+
+  /** Times each rule by itself, so that a long repair does not turn a short delay into an alert. */
+  private static final class MarkTimer extends Timer {
+    final Map<AlertRule, Timer> byRule = new EnumMap<>(AlertRule.class);
+    boolean isDue;
+
+    /** True if the mark belongs to a message that another gateway has sent. */
+    boolean isCovered;
+
+    void advance(Set<AlertRule> rules, Duration step, Duration clearingTime) {
+      advance(!rules.isEmpty(), step);
+      rules.forEach(rule -> byRule.computeIfAbsent(rule, _ -> new Timer()));
+      byRule.forEach((rule, timer) -> timer.advance(rules.contains(rule), step));
+      byRule.values().removeIf(timer -> timer.absent.compareTo(clearingTime) >= 0);
+      isDue = rules.stream().anyMatch(rule -> byRule.get(rule).present.compareTo(rule.delay) >= 0);
+    }
+  }
+
+  /** The incidents after a decision, and the messages that announce their changes. */
+  record Decision(Map<String, Incident> incidents, List<Alert> alerts) {}
+
+  Incidents(String self) {
+    this.self = self;
+  }
+
+  /** Excuses the absence of a machine or AZ. Repeating this does not extend the time. */
+  void expectAbsence(String name) {
+    plannedStops.computeIfAbsent(name, _ -> new Timer()).absent = Duration.ZERO;
+  }
+
+  /** Takes the present findings, which are ordered by importance. */
+  void observe(List<Finding> all, Map<String, Incident> open, Duration elapsed) {
+    var step = Collections.min(List.of(elapsed, MAX_STEP));
+    findings = all.stream().filter(one -> AlertRule.of(one) != AlertRule.NONE).toList();
+    plannedStops.forEach(
+        (name, timer) ->
+            timer.advance(findings.stream().anyMatch(one -> isAbsenceOf(name, one)), step));
+    plannedStops.values().removeIf(timer -> timer.absent.compareTo(RETURN_TIME) >= 0);
+    var seen = new HashMap<Mark, Set<AlertRule>>();
+    for (var one : findings) {
+      for (var name : AlertRule.marks(one)) {
+        var mark = new Mark(AlertRule.topic(one), name);
+        boolean isKnown =
+            open.containsKey(mark.topic) && open.get(mark.topic).marks().contains(name);
+        if (!isKnown && AlertRule.of(one) == AlertRule.SYMPTOM && hasRecentFault(open)) {
+          timers.remove(mark);
+        } else if (isKnown || !isExcused(one)) {
+          seen.computeIfAbsent(mark, _ -> new HashSet<>()).add(AlertRule.of(one));
+        }
+      }
+    }
+    var watched = new HashSet<>(seen.keySet());
+    open.forEach(
+        (topic, one) -> one.marksOf(self).forEach(name -> watched.add(new Mark(topic, name))));
+    // A cleared timer stays until its mark has left the incident, or until the finding returns.
+    timers
+        .keySet()
+        .removeIf(mark -> isCleared(mark) && (seen.containsKey(mark) || !watched.contains(mark)));
+    watched.forEach(mark -> timers.computeIfAbsent(mark, _ -> new MarkTimer()));
+    boolean isIncomplete = findings.stream().anyMatch(AlertRule::hidesOthers);
+    timers.forEach(
+        (mark, timer) -> {
+          boolean mayBeHidden =
+              isIncomplete && !seen.containsKey(mark) && !mark.topic.equals(AlertRule.FAULTS);
+          timer.advance(
+              seen.getOrDefault(mark, Set.of()),
+              mayBeHidden ? Duration.ZERO : step,
+              AlertRule.clearingTime(mark.topic));
+        });
+    followAnnouncements(open, elapsed);
+  }
+
+  private boolean hasRecentFault(Map<String, Incident> open) {
+    var fault = open.get(AlertRule.FAULTS);
+    return fault != null
+        && ages.getOrDefault(fault.announced(), Duration.ZERO).compareTo(EXPLANATION_TIME) < 0;
+  }
+
+  /** Returns true if a drive has failed or something is critical, however briefly. */
+  boolean seesFailure() {
+    return findings.stream()
+        .anyMatch(
+            one -> AlertRule.of(one) == AlertRule.DRIVE || one.level() == Finding.Level.CRITICAL);
+  }
+
+  private void followAnnouncements(Map<String, Incident> open, Duration elapsed) {
+    ages.keySet().retainAll(open.values().stream().map(Incident::announced).toList());
+    ages.replaceAll((_, age) -> age.plus(elapsed));
+    open.forEach(
+        (topic, incident) -> {
+          // A fault that is a warning for the others is often critical for its own machine.
+          for (var name : List.of(AlertRule.CRITICAL, AlertRule.FULL_INDEX)) {
+            var own = timers.get(new Mark(topic, name));
+            if (own != null
+                && own.present.isPositive()
+                && !ages.containsKey(incident.announced())) {
+              own.isCovered = true;
+            }
+          }
+        });
+    open.values().forEach(incident -> ages.putIfAbsent(incident.announced(), Duration.ZERO));
+  }
+
+  /** Takes a finding that cannot wait, from a process that knows no other findings. */
+  void observeOnly(Finding finding) {
+    findings = List.of(finding);
+    for (var name : AlertRule.marks(finding)) {
+      var timer =
+          timers.computeIfAbsent(new Mark(AlertRule.topic(finding), name), _ -> new MarkTimer());
+      timer.isPresent = true;
+      timer.isDue = true;
+    }
+  }
+
+  private static boolean isAbsenceOf(String name, Finding finding) {
+    return AlertRule.of(finding) == AlertRule.MACHINE && finding.subject().equals(name);
+  }
+
+  /** A planned stop explains neither a failed drive nor the absence of another machine. */
+  private boolean isExcused(Finding finding) {
+    var away =
+        plannedStops.entrySet().stream()
+            .filter(
+                stop ->
+                    stop.getValue().isPresent
+                        && stop.getValue().present.compareTo(RESTART_TIME) < 0)
+            .map(Map.Entry::getKey)
+            .toList();
+    return switch (AlertRule.of(finding)) {
+      case MACHINE -> away.contains(finding.subject());
+      case IMPAIRMENT, CONSEQUENCE, SYMPTOM -> !away.isEmpty();
+      case DRIVE, OTHER_CRITICAL, OTHER_WARNING, NONE -> false;
+    };
+  }
+
+  private boolean isCleared(Mark mark) {
+    return timers.containsKey(mark)
+        && timers.get(mark).absent.compareTo(AlertRule.clearingTime(mark.topic)) >= 0;
+  }
+
+  /** Returns true if time alone can lead to a message other than a reminder. */
+  boolean isWaiting() {
+    return plannedStops.values().stream()
+            .anyMatch(stop -> !stop.isPresent || stop.present.compareTo(RESTART_TIME) < 0)
+        || timers.values().stream().anyMatch(timer -> !timer.isDue);
+  }
+
+  /**
+   * Applies the observations to the open incidents. This changes nothing here, because another
+   * gateway may store its decision first.
+   *
+   * @param gateways the names of those that are members now
+   * @param machine the name of this machine in messages
+   */
+  Decision decide(Map<String, Incident> open, Set<String> gateways, String machine, Instant now) {
+    var decision = new Decision(new TreeMap<>(), new ArrayList<>());
+    var topics = new TreeSet<>(open.keySet());
+    timers.keySet().forEach(mark -> topics.add(mark.topic));
+    for (var topic : topics) {
+      var before = open.getOrDefault(topic, new Incident("", now, now, Map.of()));
+      var news =
+          findNews(topic, before.marks(), topic.equals(AlertRule.FAULTS) && hasRecentFault(open));
+      var incident = witness(topic, before, gateways, news.isPresent());
+      if (incident.witnesses().isEmpty()) {
+        continue;
+      }
+      if (news.isPresent() || isReminderDue(incident, now)) {
+        var shown = new ArrayList<>(findingsOf(topic));
+        shown.sort(Comparator.comparing(one -> !news.equals(Optional.of(one))));
+        var headline = shown.isEmpty() ? before.headline() : Alert.headline(shown.getFirst());
+        decision.alerts.add(
+            Alert.of(
+                news.isPresent() ? Alert.Type.ALERT : Alert.Type.REMINDER,
+                levelOf(incident),
+                machine,
+                now,
+                headline,
+                Alert.describe(shown)));
+        incident = new Incident(headline, before.since(), now, incident.witnesses());
+      }
+      decision.incidents.put(topic, incident);
+    }
+    topics.stream()
+        .filter(topic -> open.containsKey(topic) && !decision.incidents.containsKey(topic))
+        .map(topic -> allClear(open.get(topic), decision.incidents, machine, now))
+        .forEach(decision.alerts::add);
+    return decision;
+  }
+
+  private static Finding.Level levelOf(Incident incident) {
+    return incident.marks().contains(AlertRule.CRITICAL)
+        ? Finding.Level.CRITICAL
+        : Finding.Level.WARNING;
+  }
+
+  /** Returns the alert about an open incident for a receiver that has not heard of it. */
+  Alert repeat(String topic, Incident incident, String machine, Instant now) {
+    return Alert.of(
+        Alert.Type.ALERT,
+        levelOf(incident),
+        machine,
+        now,
+        incident.headline(),
+        Alert.describe(findingsOf(topic)));
+  }
+
+  /** Names the other incidents, so that the end of one is not taken for a healthy store. */
+  private static Alert allClear(
+      Incident ended, Map<String, Incident> open, String machine, Instant now) {
+    var text =
+        new StringBuilder(
+            "This incident is over after %s. Its last message was: %s"
+                .formatted(Amounts.span(ended.since(), now), ended.headline()));
+    open.values().forEach(other -> text.append("\n\nStill open: ").append(other.headline()));
+    return Alert.of(
+        Alert.Type.RESOLVED, Finding.Level.OK, machine, now, ended.headline(), text.toString());
+  }
+
+  /** Returns causes before their consequences. */
+  private List<Finding> findingsOf(String topic) {
+    return findings.stream()
+        .filter(one -> AlertRule.topic(one).equals(topic))
+        .sorted(Comparator.comparing(AlertRule::of))
+        .toList();
+  }
+
+  private Optional<Finding> findNews(
+      String topic, Set<String> known, boolean areProblemsExplained) {
+    var due = new HashSet<String>();
+    timers.forEach(
+        (mark, timer) -> {
+          if (mark.topic.equals(topic)
+              && timer.isDue
+              && !timer.isCovered
+              && !(areProblemsExplained && mark.name.startsWith(AlertRule.PROBLEM))
+              && !known.contains(mark.name)) {
+            due.add(mark.name);
+          }
+        });
+    return findingsOf(topic).stream()
+        .filter(one -> !isExcused(one) && !Collections.disjoint(AlertRule.marks(one), due))
+        .findFirst();
+  }
+
+  /** Updates the marks of this gateway, which inherits those of gateways that have left. */
+  private Incident witness(String topic, Incident before, Set<String> gateways, boolean announces) {
+    var known = before.marks();
+    var own = new HashSet<>(before.marksOf(self));
+    var incident = before;
+    for (var name : before.witnesses().keySet()) {
+      if (!gateways.contains(name)) {
+        own.addAll(before.marksOf(name));
+        incident = incident.withMarks(name, Set.of());
+      }
+    }
+    own.removeIf(name -> isCleared(new Mark(topic, name)));
+    timers.forEach(
+        (mark, timer) -> {
+          if (mark.topic.equals(topic)
+              && timer.isPresent
+              && (announces
+                  || known.contains(mark.name)
+                  || (timer.isCovered && !known.isEmpty()))) {
+            own.add(mark.name);
+          }
+        });
+    return incident.withMarks(self, own);
+  }
+
+  private boolean isReminderDue(Incident incident, Instant now) {
+    return !now.isBefore(incident.announced().plus(REMINDER_INTERVAL))
+        || ages.getOrDefault(incident.announced(), Duration.ZERO).compareTo(REMINDER_INTERVAL) > 0;
+  }
+}
