@@ -48,6 +48,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests stalled and failing disks, and many writers with little memory. */
 @Tag("gate")
@@ -214,14 +216,14 @@ class TroubleTest {
     }
   }
 
-  @Test
-  @Timeout(60)
+  @ParameterizedTest
+  @CsvSource({"0, 1500000", "100001, 999999"})
   @EnabledOnOs(OS.LINUX)
-  void data_in_memory_is_read_without_the_disks() throws IOException {
-    try (var cluster = new TestCluster(folder, TIGHT, ShardStoreConfig.DEFAULT)) {
+  void data_in_memory_is_read_without_the_disks(int offset, int length) throws IOException {
+    // This configuration has no hedges, whose reads could reach a disk during the next download.
+    try (var cluster = new TestCluster(folder, TestCluster.SMALL, ShardStoreConfig.DEFAULT)) {
       var bytes = TestCluster.random(1_500_000, 1);
       var extents = cluster.put(bytes);
-      // A late response is replaced by parity, and its file is then not in memory.
       var readDisks = ConcurrentHashMap.<DiskId>newKeySet();
       cluster.wrapper =
           disk ->
@@ -236,26 +238,14 @@ class TroubleTest {
                   return disk.cached(key);
                 }
               };
+      // The first download fills the page cache, from which Linux may evict a page at any time.
+      int attemptCount = 0;
       do {
         readDisks.clear();
-        assertThat(cluster.get(extents, 0, bytes.length)).isEqualTo(bytes);
-      } while (!readDisks.isEmpty());
-      cluster.wrapper =
-          disk ->
-              new Intercepted(disk) {
-                @Override
-                void beforeRead() throws IOException {
-                  throw new IOException("the disk does not respond");
-                }
-
-                @Override
-                public Optional<CachedShard> cached(ShardKey key) {
-                  return disk.cached(key);
-                }
-              };
-      assertThat(cluster.get(extents, 0, bytes.length)).isEqualTo(bytes);
-      assertThat(cluster.get(extents, 100_001, 999_999))
-          .isEqualTo(Arrays.copyOfRange(bytes, 100_001, 1_100_000));
+        assertThat(cluster.get(extents, offset, length))
+            .isEqualTo(Arrays.copyOfRange(bytes, offset, offset + length));
+      } while (!readDisks.isEmpty() && ++attemptCount < 10);
+      assertThat(readDisks).isEmpty();
     }
   }
 
