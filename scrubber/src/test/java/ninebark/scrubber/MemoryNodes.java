@@ -68,6 +68,9 @@ public final class MemoryNodes implements DiskTasks {
 
   Codec codec;
 
+  /** The leader takes each shard for so many times as long, and plans its rebuilds accordingly. */
+  int magnification = 1;
+
   private final Map<DiskId, DiskLocation> locations = new LinkedHashMap<>();
   private final Map<String, TaskRunner> runners = new HashMap<>();
 
@@ -113,6 +116,7 @@ public final class MemoryNodes implements DiskTasks {
             if (result instanceof List<?> shards) {
               messageBytes.add(HEADER_BYTES);
               shards.forEach(shard -> messageBytes.add(LISTED.encode((StoredShard) shard).length));
+              return shards.stream().map(shard -> magnified((StoredShard) shard)).toList();
             }
             return result;
           } catch (InvocationTargetException failure) {
@@ -126,10 +130,28 @@ public final class MemoryNodes implements DiskTasks {
         .filter(_ -> disk.state() != DiskState.OFFLINE);
   }
 
+  private StoredShard magnified(StoredShard shard) {
+    return new StoredShard(shard.key(), shard.shardBytes() * magnification);
+  }
+
+  private DiskTask.LostShard withStoredLength(DiskTask.LostShard lost) {
+    return new DiskTask.LostShard(
+        lost.key(),
+        lost.target(),
+        lost.scheme(),
+        lost.shardBytes() / magnification,
+        lost.holders(),
+        lost.witness());
+  }
+
   @Override
   public <R extends DiskTask.Result> R run(DiskId disk, DiskTask<R> task, Set<DiskId> waitingFor)
       throws IOException {
-    var request = TASKS.encode(task);
+    var request =
+        TASKS.encode(
+            task instanceof DiskTask.Rebuild(var shards)
+                ? new DiskTask.Rebuild(shards.stream().map(this::withStoredLength).toList())
+                : task);
     var result = serve(disk, TASKS.decode(request), MemorySegment.NULL);
     var reply = RESULTS.encode(result);
     messageBytes.add(HEADER_BYTES + request.length + reply.length);

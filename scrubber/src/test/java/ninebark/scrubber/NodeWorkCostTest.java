@@ -65,6 +65,10 @@ class NodeWorkCostTest {
   private static final Scheme SCHEME = Scheme.rs(7, 5);
   private static final int SHARD_BYTES = 256;
   private static final int STRIPES_PER_GROUP = 8;
+
+  /** Timing decides where batches begin, so a rebuild needs enough of them to average that out. */
+  private static final int REBUILT_STRIPES_PER_GROUP = 48;
+
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private static final double REAL_SHARD_BYTES = 4 << 20;
@@ -273,13 +277,24 @@ class NodeWorkCostTest {
   }
 
   private Rebuild rebuild(int nodeCount, int drivesPerNode, int failedCount) throws Exception {
-    var nodes = filled(nodeCount, drivesPerNode);
+    var nodes = new MemoryNodes(SCHEME, nodeCount, drivesPerNode, random);
+    // The leader must plan as for packs, because it chooses the sources of short shards only once
+    // for a batch of hundreds.
+    nodes.magnification = (int) (REAL_SHARD_BYTES / SHARD_BYTES);
     var cluster = nodes.cluster;
     var failed =
         cluster.disks.keySet().stream()
             .filter(disk -> nodes.node(disk).equals("node-0"))
             .limit(failedCount)
             .toList();
+    var groups =
+        cluster.map.groups().stream()
+            .filter(group -> !Collections.disjoint(group.disks(), failed))
+            .toList();
+    for (int i = 0; i < REBUILT_STRIPES_PER_GROUP * groups.size(); i++) {
+      int group = groups.get(i % groups.size()).id().value();
+      cluster.write(group, 1000 + i, SCHEME.k(), SHARD_BYTES, random);
+    }
     int lostCount = 0;
     for (var disk : failed) {
       lostCount += cluster.disks.get(disk).list(Optional.empty(), Integer.MAX_VALUE).size();

@@ -30,8 +30,8 @@ public record RebuildRate(
 
   /**
    * A rebuild ends with its busiest drive, which has more than the mean work. These two shares of
-   * the drives' rates make the model agree with the counts of {@code NodeWorkCostTest}: 39 hours
-   * for a drive of three machines, and 18 hours for one of nine nodes.
+   * the drives' rates keep the model just above the counts of {@code NodeWorkCostTest}: 34 hours
+   * for a drive of three machines, and 17 hours for one of nine nodes.
    */
   private static final double SHARE_OF_WRITERS = 1.0 / 3;
 
