@@ -53,10 +53,7 @@ final class Report {
           .lines()
           .filter(line -> !LIBRARY_FRAME.matcher(line).matches())
           .limit(MAX_FAILURE_LINES)
-          .forEach(
-              line ->
-                  System.out.println(
-                      "       " + line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH))));
+          .forEach(line -> System.out.println("       " + shortened(line)));
     }
   }
 
@@ -81,8 +78,11 @@ final class Report {
     for (var entry : entries) {
       for (var failure : entry.outcome().failures()) {
         System.out.printf(
-            "FAILED in %s: %s; see %s%n",
-            entry.job().name(), failure.lines().findFirst().orElse(""), entry.log());
+            "FAILED in %s: %s; see %s%n       %s%n",
+            entry.job().name(),
+            failure.lines().findFirst().orElse(""),
+            entry.log(),
+            causeAndPlace(failure, entry.job()));
       }
     }
     if (entries.isEmpty()) {
@@ -90,6 +90,19 @@ final class Report {
     }
     System.out.printf("%d passed, %d failed, %d skipped%n", passedCount, failedCount, skippedCount);
     return failedCount == 0 && !entries.isEmpty();
+  }
+
+  /** Shortens a stack trace to one line, because a CI may keep only the end of the output. */
+  private static String causeAndPlace(String failure, Job job) {
+    var trace = failure.lines().skip(1).map(String::strip).toList();
+    var cause =
+        trace.stream().takeWhile(line -> !line.startsWith("at ")).collect(Collectors.joining(" "));
+    var place = trace.stream().filter(line -> line.startsWith("at " + job.className())).findFirst();
+    return shortened(cause) + place.map(frame -> " " + frame.replaceAll(".*\\(", "(")).orElse("");
+  }
+
+  private static String shortened(String line) {
+    return line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH));
   }
 
   private void printSlowest() {
