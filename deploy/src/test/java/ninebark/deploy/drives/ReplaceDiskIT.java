@@ -49,7 +49,7 @@ public class ReplaceDiskIT {
             .describedAs("the same command again")
             .containsExactly(
                 "A drive of this store takes about 60 s to rebuild.",
-                "Disk %s stays in use. To release it: add --yes"
+                "Disk %s works, and stays in use. To release it: add --yes"
                     .formatted(idOf(store.pages(), drive).substring(0, 8)));
       }
       for (int i = 0; i < OBJECTS; i++) {

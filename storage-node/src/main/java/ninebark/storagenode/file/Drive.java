@@ -1,5 +1,7 @@
 package ninebark.storagenode.file;
 
+import java.util.stream.Stream;
+
 /**
  * The device of a disk: where an operator finds it, its kind and its size.
  *
@@ -29,6 +31,10 @@ public record Drive(
     return !folder.isEmpty() && folder.equals(mountPoint);
   }
 
+  public Drive withoutDevice() {
+    return new Drive(folder, mountPoint, "", serial, deviceClass, capacityBytes);
+  }
+
   /** Returns text such as {@code /mnt/d2 (/dev/sdb1, serial WD-123)}. */
   @Override
   public String toString() {
@@ -36,9 +42,10 @@ public record Drive(
       return "an unknown folder";
     }
     var numbers = String.join(" + ", Hardware.of(this).serialNumbers());
-    return folder
-        + (device.isEmpty()
-            ? ""
-            : " (" + device + (numbers.isEmpty() ? "" : ", serial " + numbers) + ")");
+    var details =
+        Stream.of(device, numbers.isEmpty() ? "" : "serial " + numbers)
+            .filter(detail -> !detail.isEmpty())
+            .toList();
+    return details.isEmpty() ? folder : folder + " (" + String.join(", ", details) + ")";
   }
 }

@@ -46,6 +46,9 @@ enum AlertRule {
       Pattern.compile(
           "(?<!disk|partition|bucket|account)(^| )(\\d[\\d.,]*( |$)|\\d{4}-\\d\\d-)|[:;] | \\(");
 
+  /** Matches the device in the name of a disk, which can change with a reboot. */
+  private static final Pattern DEVICE = Pattern.compile(" \\(/dev/[^,)]*\\)|(?<=\\()/dev/[^,)]*, ");
+
   /** The time for which a finding must have lasted before it is sent. */
   final Duration delay;
 
@@ -140,7 +143,7 @@ enum AlertRule {
   static Set<String> marks(Finding finding) {
     var marks = new HashSet<>(Set.of(topic(finding)));
     if (of(finding) == DRIVE || of(finding) == MACHINE) {
-      marks.add("part " + finding.subject());
+      marks.add("part " + DEVICE.matcher(finding.subject()).replaceFirst(""));
     } else if (FindingText.valueOf(finding.kind()) == FindingText.INDEX_FULL) {
       marks.add(FULL_INDEX);
     } else if (of(finding) != CONSEQUENCE) {

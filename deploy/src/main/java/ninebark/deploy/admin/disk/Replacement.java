@@ -69,7 +69,7 @@ final class Replacement {
         && !Terminal.confirms(
             "Disk %s at %s works. Release it? If you have just replaced its drive, you are done."
                 .formatted(shortId(old), old.drive().folder()))) {
-      print("Disk " + shortId(old) + " stays in use. To release it: add --yes");
+      print("Disk " + shortId(old) + " works, and stays in use. To release it: add --yes");
       // A script must not conclude that the drive can be pulled.
       return CommandLine.ExitCode.SOFTWARE;
     }

@@ -838,7 +838,7 @@ final class Findings {
 
   /** Returns what an operator needs to find a disk. */
   private String name(DiskLocation place) {
-    return name(place, snapshot.hasLocalDisks());
+    return name(place.withDrive(snapshot.drive(place)), snapshot.hasLocalDisks());
   }
 
   /** Returns the name of a disk for the commands. */

@@ -36,6 +36,7 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.file.Drive;
 
 /**
  * The state of the store at one moment, as one process sees it.
@@ -257,6 +258,26 @@ record StatusSnapshot(
 
   boolean isReadable(DiskId id) {
     return disk(id).isReadable();
+  }
+
+  /**
+   * Returns the drive of a disk as its owner is to look for it. After a reboot, a healthy drive
+   * usually has the device of a dead one, so that name would lead the owner to the wrong drive.
+   */
+  Drive drive(DiskLocation place) {
+    var known = place.drive();
+    boolean isDeviceReused =
+        !isReadable(place.disk())
+            && known.device().startsWith("/dev/")
+            && map.disks().stream()
+                .filter(other -> hasLocalDisks || other.node().equals(place.node()))
+                .filter(other -> isReadable(other.disk()))
+                .map(DiskLocation::drive)
+                .anyMatch(
+                    other ->
+                        other.device().equals(known.device())
+                            && !other.mountPoint().equals(known.mountPoint()));
+    return isDeviceReused ? known.withoutDevice() : known;
   }
 
   boolean isWritable(DiskId id) {

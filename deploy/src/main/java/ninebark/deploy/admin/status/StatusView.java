@@ -342,7 +342,7 @@ public record StatusView(
         place.disk().toString(),
         place.node(),
         place.az(),
-        place.drive(),
+        snapshot.drive(place),
         disk.incarnation().toString(),
         disk.deviceClass(),
         status.state(),

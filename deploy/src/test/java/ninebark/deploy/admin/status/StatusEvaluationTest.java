@@ -292,6 +292,22 @@ class StatusEvaluationTest {
                     .contains("if az-1 or az-3 or az-4 fails now, some objects become unreadable"));
   }
 
+  @ParameterizedTest
+  @CsvSource({"true, false", "false, true"})
+  void a_dead_drive_loses_the_name_of_its_device_to_another_drive_of_its_machine(
+      boolean isOneMachine, boolean keepsName) {
+    hasLocalDisks = isOneMachine;
+    places.set(3, places.get(3).withDrive(new Drive("/mnt/d3", "/mnt/d3", "/dev/sdd1", "WD-3")));
+    places.set(4, places.get(4).withDrive(new Drive("/mnt/d4", "/mnt/d4", "/dev/sdd1", "WD-4")));
+    fails(3, DiskState.OFFLINE, DiskFault.MISSING);
+    var view = StatusView.of(ENDPOINT, evaluated(), Optional.empty(), Optional.empty());
+    var dead = keepsName ? "/mnt/d3 (/dev/sdd1, serial WD-3)" : "/mnt/d3 (serial WD-3)";
+    assertThat(evaluated().findings()).anyMatch(finding -> finding.what().contains(dead));
+    assertThat(view.disks())
+        .extracting(disk -> disk.drive().toString())
+        .contains(dead, "/mnt/d4 (/dev/sdd1, serial WD-4)");
+  }
+
   @Test
   void an_offline_disk_of_a_single_server_is_one_warning_without_nodes_and_azs() {
     hasLocalDisks = true;
