@@ -43,6 +43,7 @@ class FailingFilesTest {
           "DRIVES,START,ENOSPC,DRIVE,create:d#/index/MANIFEST-#",
           "DRIVES,UPLOADS,EROFS,ONCE,write:d#/index-mirror/log-#",
           "ONE_DRIVE,START,ENOSPC,ONCE,sync:system/data/index/log/#/current/raft-meta.tmp",
+          "DRIVES,FIRST_START,ENOSPC,ONCE,write:system/data/index/log/#/current/raft-meta.tmp",
           "MEMBER,UPLOADS,ENOSPC,DRIVE,write:system/data/index/log/#/current/log_inprogress_#");
 
   @TempDir Path folder;

@@ -108,6 +108,20 @@ public final class HardState {
   }
 
   /**
+   * Returns true if Ratis has emptied its file before this replica had a copy or any entry. Ratis
+   * renames the file into place even if writing it has failed. Such a replica has promised nothing
+   * yet, so it may {@link #join} again.
+   */
+  public boolean wasLostUnused() throws IOException {
+    if (!Files.notExists(copy) || !Files.exists(ratisFile) || Files.size(ratisFile) > 0) {
+      return false;
+    }
+    try (var segments = Files.newDirectoryStream(ratisFile.getParent(), "log_*")) {
+      return !segments.iterator().hasNext();
+    }
+  }
+
+  /**
    * Compares Ratis' file with the saved copy, and restores the file if it is missing, damaged or
    * older. A newer file is valid: everything sent to others since the copy was saved is in both.
    *

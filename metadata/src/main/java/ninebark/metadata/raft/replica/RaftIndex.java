@@ -268,6 +268,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       if (!resync && !(configured instanceof ReplicaMode.Standalone)) {
         hardState.requireLog();
       }
+      if (hardState.wasLostUnused()) {
+        HardState.join(folder, ReplicaResync.joinTerm(folder));
+      }
       hardState.check();
       var kept = root.map(RaftIndex::kept).orElse(new KeptReplicas(path));
       if (resync) {

@@ -129,6 +129,16 @@ public final class ReplicaResync {
     }
   }
 
+  /** Returns the term in which this replica joined as a new voter; 0 if it did not. */
+  public static long joinTerm(IndexFolder folder) throws IOException {
+    try {
+      return Long.parseLong(
+          ChecksummedText.read(newcomer(folder.path()), VERSION, NEWCOMER).group(1));
+    } catch (NoSuchFileException _) {
+      return 0;
+    }
+  }
+
   private static long readJoined(Path folder) throws IOException {
     return Long.parseLong(ChecksummedText.read(joined(folder), VERSION, JOINED).group(1));
   }

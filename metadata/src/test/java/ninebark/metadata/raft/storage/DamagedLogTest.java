@@ -161,6 +161,17 @@ class DamagedLogTest {
   }
 
   @Test
+  void an_emptied_hard_state_is_never_reset_while_the_replica_has_entries() throws Exception {
+    var ofRatis = segment().resolveSibling("raft-meta");
+    Files.writeString(ofRatis, "");
+    assertThat(objects()).isEqualTo(PUTS);
+    Files.writeString(ofRatis, "");
+    Files.delete(folder.resolve("hard-state"));
+    assertThatThrownBy(this::open).hasMessageContaining("raft-meta");
+    assertThat(ofRatis).isEmptyFile();
+  }
+
+  @Test
   void a_replica_that_lost_rows_and_log_does_not_start_empty() throws Exception {
     Files.delete(segment());
     loseRows();
