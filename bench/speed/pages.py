@@ -127,13 +127,13 @@ def summary(saved, root=""):
     peers, (space, advised), (default, default_advised) = ("minio", "garage"), planned("--parity 2"), planned("(default)")
     worst = [min((row for row in saved if row.is_rate and lead(saved[row], peer)), key=lambda row: lead(saved[row], peer), default=None) for peer in peers]
     lines = [["space of six 8 TB drives, if any two may fail", space, f"{(6 - 2) * 8} TB", f"{6 * 8 // 3} TB"],
-             ["share of a core at rest", *at_rest("share of a core")], ["memory at rest", *at_rest("resident memory")],
+             ["one server at rest: share of a core", *at_rest("share of a core")], ["one server at rest: memory", *at_rest("resident memory")],
              *([row.title, *cells(row, results, ("after", *peers))] for row, results in saved.items() if row.name in FRONT_ROWS or row in worst)]
     text = (f"The first row needs `--parity 2`. By default, Ninebark survives the failure of three of these drives, and leaves {default}.\n"
             f"Because it needs room to work and keeps deleted data for a while, plan to fill {advised} of the {space}, or {default_advised} of the {default}.\n")
     if saved:
         text += (f"\nThe rates were measured {setting(saved)}, so the three machines are simulated on one host. MinIO has the same parity and encryption as Ninebark, and Garage keeps three unencrypted copies.\n"
-                 "The table includes the load in which Ninebark does worst against each of them. A dash means that a rate was not measured.\n")
+                 "The table includes Ninebark's worst result against each of them. A dash means that a rate was not measured.\n")
     return f"{table(['', 'Ninebark', 'MinIO', 'Garage'], lines)}\n\n{text}[All figures and the method]({root}bench/NUMBERS.md) have a page of their own."
 
 
