@@ -29,6 +29,14 @@ enum Fix {
       "shortage().isPresent() ? lend(2)",
       "false ? lend(2)"),
 
+  /** Ratis erased a log whose folder it could not list. */
+  KEPT_LOG(
+      "ONE_DRIVE,START,EMFILE,DRIVE,open:system/data/index/log",
+      "no shortage may erase",
+      "metadata/src/main/java/ninebark/metadata/ratis/LogOpening.java",
+      "isNew = Files.notExists(folder.segments())",
+      "isNew = true"),
+
   /** A failed truncation left a container open, so that its drive could not be unmounted. */
   CLOSED_FILES(
       "ONE_DRIVE,STOP,EIO,DRIVE,truncate:system/data/disks/az-#/disk-#/containers/#.nbc",

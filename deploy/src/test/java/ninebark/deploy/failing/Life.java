@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import ninebark.deploy.failing.Fault.Errno;
 import ninebark.deploy.failing.Fault.Layout;
 import ninebark.deploy.failing.Fault.Phase;
@@ -84,6 +85,11 @@ final class Life {
 
   private Outcome outlast() throws Exception {
     prepare();
+    // After a clean stop the rows have every change, so no object would show an erased log.
+    var logMark =
+        fault.phase() == Phase.START && mustKeepIndex()
+            ? Optional.of(site.markLog())
+            : Optional.<Path>empty();
     Journal.note("begins " + fault);
     files.arm(site.root, fault);
     runPhase();
@@ -101,6 +107,7 @@ final class Life {
     watchIndex();
     files.heal();
     checkAfterFault();
+    logMark.ifPresent(mark -> assertThat(mark).as("the log, which no shortage may erase").exists());
     return outcome;
   }
 
@@ -127,8 +134,12 @@ final class Life {
     watchIndex();
   }
 
+  private boolean mustKeepIndex() {
+    return fault.errno().isShortage() && fault.layout() == Layout.ONE_DRIVE;
+  }
+
   private void watchIndex() throws IOException {
-    if (fault.errno().isShortage() && fault.layout() == Layout.ONE_DRIVE) {
+    if (mustKeepIndex()) {
       site.rememberIndex();
     } else {
       site.allowRestoredIndex();
@@ -204,8 +215,12 @@ final class Life {
     if (!isReplaced && requestReplacement().contains("Stop the server, replace the drive")) {
       site.stop();
       site.exchange(oldDrive);
+      boolean isReleased = site.remembersRelease();
       site.start();
-      Waiting.await(Site.TIMEOUT, () -> requestReplacement().contains(oldDrive.toString()));
+      // Otherwise the server takes the new drive by itself, and the request would release that too.
+      if (!isReleased) {
+        Waiting.await(Site.TIMEOUT, () -> requestReplacement().contains(oldDrive.toString()));
+      }
       isReplaced = true;
     }
     return replaceDrive();

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import ninebark.deploy.admin.status.Finding;
 import ninebark.deploy.failing.Fault.Layout;
 import ninebark.deploy.fixture.Bodies;
@@ -120,6 +121,21 @@ final class Site implements AutoCloseable {
   private void mount(Path path) throws IOException {
     volumes.add(new Volume(path, DRIVE_MEBIBYTES));
     volumes.getLast().mountEmpty();
+  }
+
+  /** Puts a file beside the segments of the Raft log, with which it would be erased. */
+  Path markLog() throws IOException {
+    try (var groups = Files.newDirectoryStream(root.resolve("system/data/index/log"))) {
+      return Files.writeString(groups.iterator().next().resolve("current/mark"), "");
+    }
+  }
+
+  /** Returns true if the usual data folder has recorded that a drive is being replaced. */
+  boolean remembersRelease() throws IOException {
+    try (var marks = Files.newDirectoryStream(root.resolve("system/data/disks"), "released-*")) {
+      return StreamSupport.stream(marks.spliterator(), false)
+          .anyMatch(mark -> !mark.toString().endsWith(".new"));
+    }
   }
 
   /** Mounts an empty drive in the place of one that the server has released. */

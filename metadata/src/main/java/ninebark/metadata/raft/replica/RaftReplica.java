@@ -42,6 +42,7 @@ import ninebark.metadata.raft.transport.ReplicaService.Kind;
 import ninebark.metadata.ratis.ElectionTimeouts;
 import ninebark.metadata.ratis.HardState;
 import ninebark.metadata.ratis.HostedGroups;
+import ninebark.metadata.ratis.LogOpening;
 import ninebark.metadata.ratis.NoNetwork;
 import ninebark.metadata.ratis.RatisInternals;
 import ninebark.metadata.ratis.SyncedGrpc;
@@ -297,7 +298,7 @@ final class RaftReplica implements AutoCloseable {
         RaftServerConfigKeys.Rpc.setRequestTimeout(
             properties, millis(ELECTION_TIMEOUT_MAX.toMillis()));
       }
-      server.start();
+      LogOpening.run(server, folder, server::start);
       var division = server.getDivision(groupId);
       var replica =
           new RaftReplica(
@@ -354,17 +355,19 @@ final class RaftReplica implements AutoCloseable {
     stateMachine.addTo(groups, id);
     synchronized (server) {
       // Ratis reads these properties when it starts the new group.
-      var properties = server.getProperties();
-      RaftServerConfigKeys.setStorageDir(properties, List.of(folder.log().toFile()));
-
-      setSegmentSize(properties, config.dataSegmentBytes());
+      setSegmentSize(server.getProperties(), config.dataSegmentBytes());
       var add =
           GroupManagementRequest.newAdd(
               clientId, server.getId(), calls.incrementAndGet(), group, false);
-      var reply = server.groupManagement(add);
-      if (!reply.isSuccess()) {
-        throw new IOException("cannot start the replica of a partition: " + reply);
-      }
+      LogOpening.run(
+          server,
+          folder,
+          () -> {
+            var reply = server.groupManagement(add);
+            if (!reply.isSuccess()) {
+              throw new IOException("cannot start the replica of a partition: " + reply);
+            }
+          });
     }
     var replica =
         new RaftReplica(
