@@ -2,6 +2,7 @@ package ninebark.metadata.raft.revert;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.folder.ChecksummedText;
@@ -24,6 +26,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.Shortage;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.ShardVerification;
 import ninebark.storagenode.shard.LocalDisks;
@@ -94,7 +97,7 @@ public final class DrivePositions {
     }
     folderId = own.get().group(1);
     for (var disk : disks.get()) {
-      var found = read(disk).filter(lines -> lines.group(1).equals(folderId));
+      var found = readUnlessFaulty(disk).filter(lines -> lines.group(1).equals(folderId));
       if (found.isPresent() && Long.parseLong(found.get().group(2)) > round) {
         round = Long.parseLong(found.get().group(2));
         indexes.clear();
@@ -108,10 +111,23 @@ public final class DrivePositions {
     }
   }
 
-  private static Optional<Matcher> read(Path folder) {
+  /** One faulty drive must not prevent a start, whereas a shortage can hide all of them. */
+  private static Optional<Matcher> readUnlessFaulty(Path disk) throws IOException {
+    try {
+      return read(disk);
+    } catch (IOException failure) {
+      if (Shortage.of(failure).isPresent()) {
+        throw failure;
+      }
+      LOG.debug("{}: the positions of the index cannot be read", disk, failure);
+      return Optional.empty();
+    }
+  }
+
+  private static Optional<Matcher> read(Path folder) throws IOException {
     try {
       return Optional.of(ChecksummedText.read(folder.resolve(FILE), VERSION, LINES));
-    } catch (IOException missing) {
+    } catch (NoSuchFileException | DamagedIndexException missing) {
       LOG.debug("{} has no positions of the index", folder, missing);
       return Optional.empty();
     }
