@@ -34,8 +34,9 @@ public final class LogOpening {
       start.run();
     } catch (IOException | CompletionException failure) {
       // Ratis hides why a listing has failed, but the process must recognize a shortage.
-      Files.newDirectoryStream(folder.log()).close();
-      throw failure;
+      try (var _ = Files.newDirectoryStream(folder.log())) {
+        throw failure;
+      }
     }
   }
 }
