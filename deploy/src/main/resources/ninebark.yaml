@@ -225,7 +225,7 @@ durability:
   # 'ninebark plan' shows the choices. An existing store follows these keys only after 'ninebark disk codes --yes'.
   parity: {}
   # true gives a cluster codes that survive the loss of an AZ and one more disk, such as RS(7,5); false saves that space.
-  # null means true for a new cluster of three AZs. After a change, 'ninebark disk codes' shows the result and applies it.
+  # null means true for a new cluster of three AZs without a chosen parity. After a change, 'ninebark disk codes' shows the result and applies it.
   survives-az-and-disk: null
   # Speed of the link of each storage node in Gbit/s. It limits the assumed rate of a rebuild, until one was measured.
   link-gbit-per-second: 10

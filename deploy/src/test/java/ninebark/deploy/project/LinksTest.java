@@ -93,6 +93,12 @@ class LinksTest {
     }
   }
 
+  @Test
+  void each_page_for_users_begins_with_its_title() throws IOException {
+    var pages = ProjectFiles.endingWith(".md").stream().filter(page -> page.startsWith(DOCS));
+    assertThat(pages).isNotEmpty().allSatisfy(page -> assertThat(page).content().startsWith("# "));
+  }
+
   private static String prose(Path page) throws IOException {
     return CODE_BLOCK.matcher(Files.readString(page)).replaceAll("");
   }
