@@ -444,6 +444,9 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
      * A short stripe stores no shards at its last data positions. The lists cannot tell those from
      * lost shards, so they count as lost if their position is being rebuilt, and otherwise as never
      * stored, unless a gap was reported there.
+     *
+     * <p>While a disk does not respond, a stripe that looks short may also be the leftovers of a
+     * deleted one. Their repair would wait for that disk, so the label and the index must decide.
      */
     Optional<ListedStripe> explain(GroupWalk.Listed seen) {
       int k = group.scheme().k();
@@ -452,6 +455,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
       var unstored = ShardSet.range(dataCount, k);
       return !rebuilt.isEmpty()
               && dataCount > 0
+              && (dataCount == k || seen.responded().size() == group.scheme().n())
               && seen.held().size() >= dataCount
               && seen.held().common(unstored).isEmpty()
               && others.minus(unstored.minus(group.missing().reportedShards())).isEmpty()

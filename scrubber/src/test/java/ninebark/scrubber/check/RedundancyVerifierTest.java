@@ -1,6 +1,7 @@
 package ninebark.scrubber.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -18,7 +19,10 @@ import ninebark.scrubber.repair.MissingShardReports;
 import ninebark.scrubber.repair.StripeReferenceState;
 import ninebark.scrubber.state.PendingDamage;
 import ninebark.scrubber.state.StripeLoss;
+import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.placement.ShardVerification;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -77,6 +81,58 @@ class RedundancyVerifierTest {
   @Test
   void other_shards_of_an_unreferenced_stripe_are_not_repaired() throws Exception {
     assertThat(repairsIfMissing(SimulatedStore.SCHEME.k())).isEmpty();
+  }
+
+  /** Found by the simulation: such a repair cannot end, so it held up the rebuild of its group. */
+  @Test
+  void leftovers_of_a_deleted_stripe_do_not_hold_up_a_rebuild_while_another_disk_is_offline()
+      throws Exception {
+    var all = ShardSet.range(0, SimulatedStore.SCHEME.n());
+    for (int offline : all.stream().toArray()) {
+      for (int rebuilt : all.without(offline).stream().toArray()) {
+        var others = all.without(offline).without(rebuilt).stream().toArray();
+        for (int first : others) {
+          for (int second : others) {
+            rebuildBesideLeftovers(rebuilt, offline, ShardSet.of(first).with(second));
+          }
+        }
+      }
+    }
+  }
+
+  private void rebuildBesideLeftovers(int rebuilt, int offline, ShardSet leftovers)
+      throws Exception {
+    var store = new SimulatedStore(1);
+    var stripe = store.cluster.write(0, 1, SimulatedStore.SCHEME.k(), 64, store.random).key();
+    for (int shard :
+        ShardSet.range(0, SimulatedStore.SCHEME.n()).minus(leftovers).stream().toArray()) {
+      store.cluster.assignedDisk(stripe.shard(shard)).lose(stripe.shard(shard));
+    }
+    store.cluster.assignedDisk(stripe.shard(offline)).state = DiskState.OFFLINE;
+    var emptied = List.of(store.cluster.assignedDisk(stripe.shard(rebuilt)).id());
+    var map = new CurrentClusterMap(store.index, store.cluster.map);
+    var _ =
+        map.change(
+            now ->
+                new Relocation.Result.Planned(
+                    now.withGroups(ShardVerification.unverified(now.groups(), emptied))));
+    var verifier =
+        new RedundancyVerifier(
+            map,
+            store.cluster::disk,
+            _ -> StripeReferenceState.UNDECIDED,
+            new ReportedLosses(
+                loss -> fail("%s is repaired from %s without %d", loss, leftovers, offline)),
+            new PendingDamage(store.index, List::of),
+            () -> true,
+            () -> store.now);
+
+    // Weaker groups come first.
+    for (int pass = 0; pass < SimulatedStore.GROUPS; pass++) {
+      var _ = verifier.verifyOnce();
+    }
+
+    assertThat(map.get().group(stripe.group()).orElseThrow().missing().isEmpty()).isTrue();
   }
 
   @Test
