@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
@@ -28,6 +29,9 @@ import ninebark.storagenode.placement.WriteSafety;
  * <p>Threads: safe for any number.
  */
 final class ClusterDisks {
+  /** Disks are short of space if less than this part of their total size is free. */
+  private static final int SHORTAGE_DIVISOR = 10;
+
   private final Supplier<ClusterMap> map;
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final DiskUsage usage;
@@ -66,6 +70,19 @@ final class ClusterDisks {
   /** Returns true in a cluster, where most disks are in other machines. */
   boolean areRemote() {
     return !map.get().domains().isSingleServer();
+  }
+
+  /** Returns true if the online disks of these groups, taken together, have little free space. */
+  boolean areShortOfSpace(List<PlacementGroup> groups) {
+    var statuses =
+        groups.stream()
+            .flatMap(group -> group.disks().stream())
+            .distinct()
+            .flatMap(id -> disk(id).stream())
+            .map(ShardDisk::status)
+            .toList();
+    return statuses.stream().mapToLong(DiskStatus::freeBytes).sum()
+        < statuses.stream().mapToLong(DiskStatus::capacityBytes).sum() / SHORTAGE_DIVISOR;
   }
 
   boolean wasRemoved(GroupId id) {

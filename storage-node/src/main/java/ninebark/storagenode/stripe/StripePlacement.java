@@ -137,11 +137,14 @@ final class StripePlacement {
 
   /**
    * Returns true if waiting for space is better than leaving out the shard of a full disk. In a
-   * cluster, one full machine must not delay the uploads that the others can take.
+   * cluster, one full machine must not delay the uploads for which the others have room. But if all
+   * are short of space, shortened stripes would use up what the first machines have freed.
    */
   boolean prefersWaiting() {
     return pack.isPresent()
-        || (!store.disks.areRemote() && !spaceDeadline.left().isZero() && store.isReclaiming());
+        || (!spaceDeadline.left().isZero()
+            && (!store.disks.areRemote() || store.disks.areShortOfSpace(groups()))
+            && store.isReclaiming());
   }
 
   private Optional<Plan> plan(Predicate<DiskId> isUsable) {

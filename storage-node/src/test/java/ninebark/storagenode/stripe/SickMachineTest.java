@@ -19,6 +19,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -28,6 +29,8 @@ import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
@@ -247,6 +250,45 @@ class SickMachineTest {
         Fault.DEAD_WITH_HANDOFF_DISKS,
         Stream.concat(machine(1).stream(), machine(2).stream()).toList());
     assertThatThrownBy(() -> put(20_000)).isInstanceOf(UnwritableException.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, true, false", "5, false, true", "50, true, true"})
+  void a_full_machine_is_awaited_only_while_space_is_being_freed_in_a_nearly_full_cluster(
+      int freePercent, boolean isReclaiming, boolean isShortened) throws IOException {
+    arrange(3, 4, Scheme.rs(5, 4));
+    int usualShardBytes = put(200_000).extents.getFirst().shardBytes();
+    var full = machine(0);
+    var questionCount = new AtomicInteger();
+    cluster.restartStore(
+        new StripeStore.ClientServices(
+            Optional.empty(),
+            Optional.empty(),
+            () -> isReclaiming && questionCount.incrementAndGet() > 0,
+            () -> 256L << 20,
+            Optional.empty()));
+    cluster.wrapper =
+        disk ->
+            new TroubleTest.Intercepted(disk) {
+              @Override
+              public DiskState state() {
+                // The space returns only after the writer has waited for it.
+                boolean isFull = full.contains(id()) && questionCount.get() < 3;
+                return isFull ? DiskState.FULL : DiskState.UP;
+              }
+
+              @Override
+              public DiskStatus status() {
+                long free = state() == DiskState.FULL ? 0 : freePercent;
+                return new DiskStatus(
+                    state(), Optional.empty(), 100, 100 - free, free, 100 - free, 0, 1, 0);
+              }
+            };
+
+    var object = put(200_000);
+
+    assertThat(isIntact(object)).isTrue();
+    assertThat(object.extents.getFirst().shardBytes() > usualShardBytes).isEqualTo(isShortened);
   }
 
   @Test
