@@ -631,7 +631,10 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
         throws IOException, InterruptedException {
       if (!repair.isInBatch) {
         repair.hasFailed = !isQueued;
-        return missing(member.group, repair.seen).isEmpty();
+        // The repair of an orphan is dropped, so its shards would never arrive.
+        return missing(member.group, repair.seen).isEmpty()
+            || (!isQueued
+                && referenceState.apply(repair.seen.stripe()) == StripeReferenceState.ORPHANED);
       }
       // If its batch has not written a shard, the stripe's label and the index must say why.
       repair.isInBatch = isQueued;

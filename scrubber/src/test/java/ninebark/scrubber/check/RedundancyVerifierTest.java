@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import ninebark.erasure.ShardSet;
@@ -18,6 +19,7 @@ import ninebark.scrubber.ReportedLosses;
 import ninebark.scrubber.repair.MissingShardReports;
 import ninebark.scrubber.repair.StripeReferenceState;
 import ninebark.scrubber.state.PendingDamage;
+import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
@@ -108,6 +110,40 @@ class RedundancyVerifierTest {
         ShardSet.range(0, SimulatedStore.SCHEME.n()).minus(leftovers).stream().toArray()) {
       store.cluster.assignedDisk(stripe.shard(shard)).lose(stripe.shard(shard));
     }
+    rebuildWithoutDisk(
+        store,
+        stripe,
+        rebuilt,
+        offline,
+        loss -> fail("%s is repaired from %s without %d", loss, leftovers, offline));
+  }
+
+  @Test
+  void an_orphan_whose_repair_is_dropped_does_not_hold_up_a_rebuild() throws Exception {
+    state = StripeReferenceState.ORPHANED;
+    var all = ShardSet.range(0, SimulatedStore.SCHEME.n());
+    for (int dataCount = 1; dataCount <= SimulatedStore.SCHEME.k(); dataCount++) {
+      for (int offline : all.stream().toArray()) {
+        for (int rebuilt : all.without(offline).stream().toArray()) {
+          var store = new SimulatedStore(1);
+          var stripe = store.cluster.write(0, 1, dataCount, 64, store.random).key();
+          store.cluster.assignedDisk(stripe.shard(rebuilt)).lose(stripe.shard(rebuilt));
+          rebuildWithoutDisk(store, stripe, rebuilt, offline, _ -> {});
+        }
+      }
+    }
+  }
+
+  /**
+   * Expects the rebuild of a position in the stripe's group to end, although nothing is repaired.
+   */
+  private void rebuildWithoutDisk(
+      SimulatedStore store,
+      StripeKey stripe,
+      int rebuilt,
+      int offline,
+      Consumer<StripeLoss> onRepair)
+      throws Exception {
     store.cluster.assignedDisk(stripe.shard(offline)).state = DiskState.OFFLINE;
     var emptied = List.of(store.cluster.assignedDisk(stripe.shard(rebuilt)).id());
     var map = new CurrentClusterMap(store.index, store.cluster.map);
@@ -120,9 +156,8 @@ class RedundancyVerifierTest {
         new RedundancyVerifier(
             map,
             store.cluster::disk,
-            _ -> StripeReferenceState.UNDECIDED,
-            new ReportedLosses(
-                loss -> fail("%s is repaired from %s without %d", loss, leftovers, offline)),
+            _ -> state,
+            new ReportedLosses(onRepair),
             new PendingDamage(store.index, List::of),
             () -> true,
             () -> store.now);
