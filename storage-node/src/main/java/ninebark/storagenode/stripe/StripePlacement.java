@@ -39,6 +39,9 @@ final class StripePlacement {
   /** The delay between two searches for a group while none accepts the stripe. */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
+  /** The longest wait for space, if the stripe can also be stored without the full disks. */
+  private static final Duration PREFERRED_WAIT = StripeStore.SPACE_WAIT.dividedBy(2);
+
   private final StripeStore store;
   private final StripeKind kind;
   private final StripeShape usual;
@@ -50,7 +53,12 @@ final class StripePlacement {
   final Set<DiskId> failed = new HashSet<>();
 
   /** From then on, the shard of a full disk is left out although space is being freed. */
-  private final Deadline spaceDeadline = Deadline.after(StripeStore.SPACE_WAIT.dividedBy(2));
+  private final Deadline spaceDeadline = Deadline.after(PREFERRED_WAIT);
+
+  /**
+   * The same for shortening the stripe. It counts from the moment at which that became possible.
+   */
+  private Optional<Deadline> shorteningDeadline = Optional.empty();
 
   /**
    * A way to store the stripe.
@@ -109,14 +117,18 @@ final class StripePlacement {
       if (plan.filter(this::lacksSpace).isPresent() && prefersWaiting()) {
         throw new DiskFullException("a disk has no free space for a stripe of " + kind.scheme());
       }
-      if (plan.isPresent()) {
+      if (plan.isEmpty()) {
+        var refusal = refusal();
+        // No wait helps if the only obstacle is that disks have failed to store this stripe.
+        boolean isOwnFailure = failure.isPresent() && plan(store.disks::takesWrites).isPresent();
+        if (refusal instanceof DiskFullException || isOwnFailure || timeout.left().isZero()) {
+          throw failure.orElse(refusal);
+        }
+      } else if (isShortenedTooSoon(plan.get(), failure)) {
+        // The disks that have refused the stripe are about to have space.
+        failed.clear();
+      } else {
         return plan.get();
-      }
-      var refusal = refusal();
-      // No wait helps if the only obstacle is that disks have failed to store this stripe.
-      boolean isOwnFailure = failure.isPresent() && plan(store.disks::takesWrites).isPresent();
-      if (refusal instanceof DiskFullException || isOwnFailure || timeout.left().isZero()) {
-        throw failure.orElse(refusal);
       }
       long began = System.nanoTime();
       Thread.sleep(POLL_INTERVAL);
@@ -137,14 +149,28 @@ final class StripePlacement {
 
   /**
    * Returns true if waiting for space is better than leaving out the shard of a full disk. In a
-   * cluster, one full machine must not delay the uploads for which the others have room. But if all
-   * are short of space, shortened stripes would use up what the first machines have freed.
+   * cluster, one full machine must not delay the uploads that the others can take.
    */
   boolean prefersWaiting() {
     return pack.isPresent()
-        || (!spaceDeadline.left().isZero()
-            && (!store.disks.areRemote() || store.disks.areShortOfSpace(groups()))
-            && store.isReclaiming());
+        || (!store.disks.areRemote() && !spaceDeadline.left().isZero() && store.isReclaiming());
+  }
+
+  /**
+   * Returns true if the plan shortens the stripe for lack of space that a nearly full cluster is
+   * freeing. Its machines do that one after the other, and shortened stripes would use up the space
+   * of the first ones.
+   */
+  private boolean isShortenedTooSoon(Plan plan, Optional<IOException> failure) {
+    boolean wasRefused = failure.orElse(null) instanceof DiskFullException;
+    if (plan.shape.equals(usual) || !store.disks.areRemote() || !(wasRefused || lacksSpace(plan))) {
+      return false;
+    }
+    var deadline = shorteningDeadline.orElseGet(() -> Deadline.after(PREFERRED_WAIT));
+    shorteningDeadline = Optional.of(deadline);
+    return !deadline.left().isZero()
+        && store.disks.areShortOfSpace(groups())
+        && store.isReclaiming();
   }
 
   private Optional<Plan> plan(Predicate<DiskId> isUsable) {

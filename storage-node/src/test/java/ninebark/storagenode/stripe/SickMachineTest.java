@@ -21,12 +21,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.checksum.Crc;
 import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
@@ -252,34 +254,55 @@ class SickMachineTest {
     assertThatThrownBy(() -> put(20_000)).isInstanceOf(UnwritableException.class);
   }
 
+  private enum Freeing {
+    NOTHING,
+    SOON,
+    IN_VAIN
+  }
+
   @ParameterizedTest
-  @CsvSource({"5, true, false", "5, false, true", "50, true, true"})
-  void a_full_machine_is_awaited_only_while_space_is_being_freed_in_a_nearly_full_cluster(
-      int freePercent, boolean isReclaiming, boolean isShortened) throws IOException {
+  @CsvSource({
+    "5, SOON, true, false",
+    "5, SOON, false, false",
+    "5, IN_VAIN, true, true",
+    "5, IN_VAIN, false, true",
+    "5, NOTHING, true, true",
+    "5, NOTHING, false, true",
+    "50, SOON, true, true"
+  })
+  void a_nearly_full_cluster_shortens_no_stripe_if_its_full_machine_soon_has_space(
+      int freePercent, Freeing freeing, boolean isKnownAsFull, boolean isShortened)
+      throws IOException {
     arrange(3, 4, Scheme.rs(5, 4));
     int usualShardBytes = put(200_000).extents.getFirst().shardBytes();
-    var full = machine(0);
-    var questionCount = new AtomicInteger();
+    var waitCount = new AtomicInteger();
     cluster.restartStore(
         new StripeStore.ClientServices(
             Optional.empty(),
             Optional.empty(),
-            () -> isReclaiming && questionCount.incrementAndGet() > 0,
+            () -> freeing != Freeing.NOTHING && waitCount.incrementAndGet() > 0,
             () -> 256L << 20,
             Optional.empty()));
+    Predicate<DiskId> isFull =
+        disk -> machine(0).contains(disk) && (freeing != Freeing.SOON || waitCount.get() < 2);
     cluster.wrapper =
         disk ->
             new TroubleTest.Intercepted(disk) {
               @Override
+              void beforeAppend() throws IOException {
+                if (isFull.test(id())) {
+                  throw new DiskFullException("the disk is full");
+                }
+              }
+
+              @Override
               public DiskState state() {
-                // The space returns only after the writer has waited for it.
-                boolean isFull = full.contains(id()) && questionCount.get() < 3;
-                return isFull ? DiskState.FULL : DiskState.UP;
+                return isKnownAsFull && isFull.test(id()) ? DiskState.FULL : DiskState.UP;
               }
 
               @Override
               public DiskStatus status() {
-                long free = state() == DiskState.FULL ? 0 : freePercent;
+                long free = isFull.test(id()) ? 0 : freePercent;
                 return new DiskStatus(
                     state(), Optional.empty(), 100, 100 - free, free, 100 - free, 0, 1, 0);
               }
