@@ -32,7 +32,8 @@ import ninebark.metadata.rows.WorkBudget;
  *
  * <p>An entry ends when it has spent its {@link WorkBudget}. Its first command always runs, and
  * those behind the end get {@link Reply.Deferred}, so that the commands of other clients come
- * first.
+ * first. A split ends its entry too, because the new partition is a copy of the rows after the
+ * whole entry: a trim or another split behind it would take keys from that copy.
  *
  * <p>Invariant: no command stops the state machine. One that throws has no effect and gets {@link
  * Reply.Failed}; the others of its entry are applied.
@@ -108,14 +109,19 @@ public final class IndexStateMachine {
     var batch = new Batch(new Draft(WorkBudget.limit(before, hasBudget)), envelope.stamp());
     var replies = new ArrayList<Reply>(entry.commands().size());
     for (var command : entry.commands()) {
-      replies.add(hasEnded(batch.rows(), replies) ? new Reply.Deferred() : apply(command, batch));
+      replies.add(
+          hasEnded(batch.rows(), batch.rows().budget(), replies)
+              ? new Reply.Deferred()
+              : apply(command, batch));
     }
     cleanUp(batch);
     return new Outcome.Evaluated(replies, finish(batch, replies).over(before), List.of());
   }
 
-  private static boolean hasEnded(Rows rows, List<Reply> replies) {
-    return !replies.isEmpty() && rows.budget().isSpent();
+  private boolean hasEnded(Draft changes, WorkBudget budget, List<Reply> replies) {
+    // Replicas of release 0.3.0 cannot defer a command, so this needs the feature level too.
+    return (changes.isChanged(Family.SYSTEM, RowKeys.SPLIT) && hasBudget.getAsBoolean())
+        || (!replies.isEmpty() && budget.isSpent());
   }
 
   /** Applies each command in a batch of its own, and discards the batches that fail. */
@@ -133,7 +139,7 @@ public final class IndexStateMachine {
             return reply;
           };
       replies.add(
-          hasEnded(budgeted, replies)
+          hasEnded(draft, budgeted.budget(), replies)
               ? new Reply.Deferred()
               : attempt(nameOf(command), step, replies.size(), budgeted, draft, failures));
     }

@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
@@ -30,6 +31,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.raft.Features;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.client.IndexVotersTest;
@@ -48,6 +50,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Splits, merges and moves of partitions under load, with Ratis and RocksDB, also with crashes. */
 @Tag("gate")
@@ -95,12 +99,13 @@ class PartitionSplitTest {
     return new RegisterLoad(seed, clients, bucket.id(), REGISTERS);
   }
 
-  private void split(int register) throws IOException {
+  private Command.SplitPartition splitAt(int register) {
     var from = new KeyPosition(bucket.id(), RegisterLoad.key(register));
-    var reply =
-        clients
-            .getFirst()
-            .submit(new Command.SplitPartition(from, UUID.randomUUID(), group.replicas()));
+    return new Command.SplitPartition(from, UUID.randomUUID(), group.replicas());
+  }
+
+  private void split(int register) throws IOException {
+    var reply = clients.getFirst().submit(splitAt(register));
     assertThat(reply).isInstanceOf(Reply.SplitPartition.Split.class);
   }
 
@@ -139,6 +144,38 @@ class PartitionSplitTest {
             .as("the partitions, which need the root's reserve on a full drive")
             .extracting(RaftIndex::reserve)
             .containsOnly(root.reserve());
+      }
+      assertThat(replicas.panics).isEmpty();
+    }
+  }
+
+  /** The new partition is a copy of the rows as they are after the whole entry. */
+  @ParameterizedTest
+  @ValueSource(strings = {"a trim", "an earlier split", "a later split"})
+  @SuppressWarnings("unchecked") // The commands have different replies.
+  void no_key_is_lost_if_a_split_is_submitted_together_with(String other) throws Exception {
+    try (var replicas = new TestGroup(folder, 3, IndexLimits.DEFAULT)) {
+      replicas.startAll();
+      connect(replicas.group);
+      replicas.commonHash();
+      var client = clients.getFirst();
+      client.submit(new Command.RaiseFeatureLevel(Features.OF_THIS_BUILD.level()));
+      var keys = IntStream.range(0, REGISTERS).mapToObj(RegisterLoad::key).toList();
+      client.submitAll(
+          keys.stream().map(key -> RaftIndexTest.put(bucket, key.value(), "kept")).toList());
+      Command<?> second =
+          switch (other) {
+            case "a trim" -> new Command.TrimPartition(1_000);
+            case "an earlier split" -> splitAt(2);
+            default -> splitAt(6);
+          };
+
+      client.submitAll((List<Command<Reply>>) (List<?>) List.of(splitAt(4), second));
+
+      for (var key : keys) {
+        assertThat(client.query(new Query.HeadObject(bucket.id(), key)).hit())
+            .as(key.value())
+            .isPresent();
       }
       assertThat(replicas.panics).isEmpty();
     }
