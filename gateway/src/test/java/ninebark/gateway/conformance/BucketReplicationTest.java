@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.URI;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -214,6 +215,25 @@ class BucketReplicationTest {
     assertThat(SignedHttp.anonymous(store).send("POST", target, body).status()).isEqualTo(403);
     body[body.length / 2] ^= 1;
     assertThat(http.send("POST", target, body).outcome()).isEqualTo("400 InvalidRequest");
+  }
+
+  /** A source doubts each comparison that began before the start of its target. */
+  @Test
+  void a_target_whose_clock_was_ahead_at_its_start_names_one_start_in_the_past()
+      throws IOException {
+    var terms = new ComparisonFormat.Terms(Instant.EPOCH, Instant.EPOCH, false);
+    var probe =
+        ComparisonFormat.encode(
+            new ComparisonFormat.Request(terms, Optional.empty(), List.of(), List.of()));
+    var target = BUCKET + "?replication-compare";
+    store.clockOffset = Duration.ofMinutes(-10);
+
+    var first = ComparisonFormat.decodeResponse(http.send("POST", target, probe).bytes());
+    store.clockOffset = Duration.ofMinutes(-9);
+    var second = ComparisonFormat.decodeResponse(http.send("POST", target, probe).bytes());
+
+    assertThat(first.started()).isBeforeOrEqualTo(first.now());
+    assertThat(second.started()).isEqualTo(first.started());
   }
 
   @Test

@@ -34,7 +34,7 @@ record CompareVersions(Backend backend) implements Operation {
     var target = new TargetComparison(backend.index(), request.bucket(), rules, sites);
     var response =
         new ComparisonFormat.Response(
-            backend.replicationTargets().progress().since(),
+            backend.replicationTargets().progress().since(request.now()),
             request.now(),
             target.digests(asked),
             target.answers(asked));

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import ninebark.gateway.events.feed.ChangeSender;
@@ -13,10 +14,13 @@ import ninebark.metadata.BucketId;
  * Versions that this process has replicated since its start. The other gateways know nothing of
  * them. Threads: safe.
  *
+ * @param start to be read with {@link #since}
  * @param failures returns the current failures
  */
 public record ReplicationProgress(
-    Instant since, Supplier<List<ChangeSender.Failure>> failures, Map<String, Count> counts) {
+    AtomicReference<Instant> start,
+    Supplier<List<ChangeSender.Failure>> failures,
+    Map<String, Count> counts) {
 
   /**
    * Versions that were replicated from one bucket to one target.
@@ -35,7 +39,15 @@ public record ReplicationProgress(
   }
 
   public ReplicationProgress(Instant since, Supplier<List<ChangeSender.Failure>> failures) {
-    this(since, failures, new ConcurrentHashMap<>());
+    this(new AtomicReference<>(since), failures, new ConcurrentHashMap<>());
+  }
+
+  /**
+   * Returns the start of this process. If the clock was ahead then, the start moves back to the
+   * present, because a source doubts each comparison that began before the start of its target.
+   */
+  public Instant since(Instant now) {
+    return start.updateAndGet(known -> known.isAfter(now) ? now : known);
   }
 
   /** Returns the count for a bucket and a target, which grows. */

@@ -60,7 +60,7 @@ public record ReplicationOperations(Backend backend) {
       return json(metrics);
     }
     var all = JsonNodeFactory.instance.objectNode();
-    all.put("uptime", Duration.between(progress.since(), request.now()).toSeconds());
+    all.put("uptime", Duration.between(progress.since(request.now()), request.now()).toSeconds());
     all.set("currStats", metrics);
     return json(all);
   }
