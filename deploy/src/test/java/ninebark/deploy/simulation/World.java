@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -808,6 +809,13 @@ final class World {
 
   /** Checks that each shard of each object is on the disk where the cluster map expects it. */
   private void checkShards() throws IOException {
+    // The disks are listed last, because an object may be re-encoded into new shards meanwhile.
+    var gateway = first.anyGateway().gateway();
+    var extents = new LinkedHashMap<String, List<Extent>>();
+    for (var key : clients().keys()) {
+      extents.put(key, gateway.extents(Clients.BUCKET, key));
+    }
+    var map = gateway.map().refresh();
     var stored = new HashMap<DiskId, Set<ShardKey>>();
     for (var node : first.nodes) {
       var keys = new HashSet<ShardKey>();
@@ -818,10 +826,8 @@ final class World {
           .forEach(shard -> keys.add(shard.key()));
       stored.put(node.disk().id(), keys);
     }
-    var gateway = first.anyGateway().gateway();
-    var map = gateway.map().refresh();
-    for (var key : clients().keys()) {
-      for (var extent : gateway.extents(Clients.BUCKET, key)) {
+    for (var key : extents.keySet()) {
+      for (var extent : extents.get(key)) {
         var group = map.group(extent.group()).orElseThrow();
         for (int shard = 0; shard < group.scheme().n(); shard++) {
           boolean isImplied = shard >= extent.storedDataShardCount() && shard < group.scheme().k();
