@@ -49,9 +49,9 @@ public sealed interface Reply {
   record Failed() implements Reply {}
 
   /**
-   * The log entry has spent its budget of work, or has split its partition, before this command was
-   * finished. Its submitter sends it again in a later entry, so callers of {@link Index} never get
-   * this reply.
+   * The log entry has ended before this command was finished, because of its budget of work, a
+   * split or a merge. Its submitter sends it again in a later entry, so callers of {@link Index}
+   * never get this reply.
    */
   @Since(4)
   record Deferred() implements Reply {}

@@ -7,6 +7,7 @@ import java.util.TreeSet;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.rows.WorkBudget;
 import ninebark.metadata.state.PartitionState;
 
 /** Finds the reasons why the index cannot be split now. */
@@ -32,6 +33,10 @@ public final class SplitObstacles {
 
   /** Returns a sentence about the first one that is found; empty if the index can be split. */
   public static Optional<String> find(Index index) throws IOException {
+    // Until then, a split can share its log entry with a trim, which would delete the moved keys.
+    if (index.query(new Query.ReadFeatureLevel()) < WorkBudget.LEVEL) {
+      return Optional.of("the upgrade is not finished yet; see 'ninebark upgrade'");
+    }
     for (var from = new BucketId(0); ; ) {
       var page = index.query(new Query.ListAllBuckets(from, PAGE));
       for (var bucket : page) {

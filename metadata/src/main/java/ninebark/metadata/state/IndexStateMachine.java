@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import ninebark.metadata.Command;
 import ninebark.metadata.FailedCommands;
 import ninebark.metadata.Reply;
@@ -32,8 +34,11 @@ import ninebark.metadata.rows.WorkBudget;
  *
  * <p>An entry ends when it has spent its {@link WorkBudget}. Its first command always runs, and
  * those behind the end get {@link Reply.Deferred}, so that the commands of other clients come
- * first. A split ends its entry too, because the new partition is a copy of the rows after the
- * whole entry: a trim or another split behind it would take keys from that copy.
+ * first.
+ *
+ * <p>A split or a merge has an entry to itself, and the commands that would share it are deferred
+ * too. A new partition is a copy of the rows after the whole entry, so a trim or a second split
+ * would take keys from it. Likewise, the ledger attributes all new rows of an entry to its merge.
  *
  * <p>Invariant: no command stops the state machine. One that throws has no effect and gets {@link
  * Reply.Failed}; the others of its entry are applied.
@@ -46,12 +51,19 @@ public final class IndexStateMachine {
   private final byte[] repliesKey;
   private final BooleanSupplier hasBudget;
 
+  /** Position of the first split or merge; empty if the feature level cannot defer commands. */
+  private final OptionalInt rangeChange;
+
   /** The last batch whose replies the submitter had acknowledged; empty for a new submitter. */
   private final Optional<Long> acknowledged;
 
   private IndexStateMachine(Entry entry, Rows before) {
     this.entry = entry;
     hasBudget = () -> RootState.featureLevelOf(before) >= WorkBudget.LEVEL;
+    rangeChange =
+        IntStream.range(0, entry.commands().size())
+            .filter(at -> changesRange(entry.commands().get(at)) && hasBudget.getAsBoolean())
+            .findFirst();
     envelope = entry.envelope();
     repliesKey = RowKeys.replies(envelope.submitter(), envelope.sequence());
     var key = RowKeys.submitter(envelope.submitter());
@@ -109,19 +121,19 @@ public final class IndexStateMachine {
     var batch = new Batch(new Draft(WorkBudget.limit(before, hasBudget)), envelope.stamp());
     var replies = new ArrayList<Reply>(entry.commands().size());
     for (var command : entry.commands()) {
-      replies.add(
-          hasEnded(batch.rows(), batch.rows().budget(), replies)
-              ? new Reply.Deferred()
-              : apply(command, batch));
+      replies.add(hasEnded(batch.rows(), replies) ? new Reply.Deferred() : apply(command, batch));
     }
     cleanUp(batch);
     return new Outcome.Evaluated(replies, finish(batch, replies).over(before), List.of());
   }
 
-  private boolean hasEnded(Draft changes, WorkBudget budget, List<Reply> replies) {
-    // Replicas of release 0.3.0 cannot defer a command, so this needs the feature level too.
-    return (changes.isChanged(Family.SYSTEM, RowKeys.SPLIT) && hasBudget.getAsBoolean())
-        || (!replies.isEmpty() && budget.isSpent());
+  private static boolean changesRange(Command<?> command) {
+    return command instanceof Command.SplitPartition || command instanceof Command.TakePartition;
+  }
+
+  private boolean hasEnded(Rows rows, List<Reply> replies) {
+    return !replies.isEmpty()
+        && (rows.budget().isSpent() || replies.size() >= rangeChange.orElse(Integer.MAX_VALUE));
   }
 
   /** Applies each command in a batch of its own, and discards the batches that fail. */
@@ -139,7 +151,7 @@ public final class IndexStateMachine {
             return reply;
           };
       replies.add(
-          hasEnded(draft, budgeted.budget(), replies)
+          hasEnded(budgeted, replies)
               ? new Reply.Deferred()
               : attempt(nameOf(command), step, replies.size(), budgeted, draft, failures));
     }
@@ -249,6 +261,10 @@ public final class IndexStateMachine {
   }
 
   private void cleanUp(Batch batch) {
+    // After a split, it would forget a deleted bucket whose uploads the new partition still has.
+    if (rangeChange.equals(OptionalInt.of(0))) {
+      return;
+    }
     // After a jump of the clock, all submitters seem inactive.
     if (acknowledged.isEmpty() && !batch.hasClockJumpedRecently()) {
       removeInactiveSubmitters(batch);

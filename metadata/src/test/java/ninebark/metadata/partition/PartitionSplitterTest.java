@@ -25,6 +25,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.SplitLimits;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.metadata.rows.WorkBudget;
 import org.junit.jupiter.api.Test;
 
 class PartitionSplitterTest {
@@ -193,6 +194,16 @@ class PartitionSplitterTest {
     assertThat(splits).isEmpty();
     measure(1, use(101, 0, true));
     assertThat(splits).hasSize(1);
+  }
+
+  @Test
+  void nothing_is_split_until_the_upgrade_is_finished() throws Exception {
+    var upgraded = MemoryIndex.atLevel(WorkBudget.LEVEL - 1);
+    assertThat(SplitObstacles.find(upgraded, List.of())).get().asString().contains("upgrade");
+
+    upgraded.submit(new Command.RaiseFeatureLevel(WorkBudget.LEVEL));
+
+    assertThat(SplitObstacles.find(upgraded, List.of())).isEmpty();
   }
 
   @Test

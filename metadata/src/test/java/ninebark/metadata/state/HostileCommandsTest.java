@@ -24,6 +24,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.HostileCommands;
+import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.Cursor;
@@ -222,7 +223,8 @@ class HostileCommandsTest {
   private static List<String> outcomes(List<List<Command<?>>> histories) {
     var lines = new ArrayList<String>();
     for (var history : histories) {
-      var replies = new Replica().apply(history).replies();
+      var replica = new Replica();
+      var replies = MemoryIndex.untilFinished(history, left -> replica.apply(left).replies());
       lines.add(
           replies.stream()
                   .map(reply -> reply instanceof Reply.Failed ? "!" : "+")
