@@ -14,7 +14,6 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.raft.client.SimulatedIndexClient;
-import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.PartitionState;
 import ninebark.metadata.time.Timekeeper;
 import ninebark.storagenode.record.Since;
@@ -75,10 +74,7 @@ final class IndexServers {
 
   /** Creates the partition that was just split from these rows, unless another replica has. */
   void split(MemoryRows rows, List<Network.Host> hosts) {
-    var copy = rows.copy();
-    var draft = new Draft(copy);
-    PartitionState.begin(draft);
-    copy.write(draft);
+    var copy = rows.newPartition();
     var group = PartitionState.boundsOf(copy).own().orElseThrow().group();
     if (!logs.containsKey(group)) {
       add(group, hosts, copy);

@@ -50,14 +50,6 @@ class RangeChangeTest {
     return outcome.replies().stream().filter(reply -> !(reply instanceof Reply.Deferred)).count();
   }
 
-  private static MemoryRows newPartitionOf(MemoryRows rows) {
-    var copy = rows.copy();
-    var draft = new Draft(copy);
-    PartitionState.begin(draft);
-    copy.write(draft);
-    return copy;
-  }
-
   @Test
   void a_split_and_a_merge_share_their_entry_with_no_other_command() {
     var rows = storeOfLevel(WorkBudget.LEVEL);
@@ -66,7 +58,7 @@ class RangeChangeTest {
     assertThat(PartitionState.wasSplit(rows)).isFalse();
     assertThat(apply(rows, SPLIT, TRIM, TRIM)).isOne();
 
-    var next = newPartitionOf(rows);
+    var next = rows.newPartition();
     apply(rows, TRIM);
     apply(next, TRIM);
     apply(next, new Command.EndPartition(SPLIT.group()));
@@ -96,7 +88,7 @@ class RangeChangeTest {
     }
     apply(rows, new Command.DeleteBucket(BUCKET));
     apply(rows, SPLIT);
-    var next = newPartitionOf(rows);
+    var next = rows.newPartition();
     assertThat(next.size(Family.UPLOADS)).isPositive();
 
     for (int count = 0; count < 10; count++) {

@@ -136,11 +136,7 @@ class PartitionedIndexTest {
       }
       for (Reply reply : replies) {
         if (reply instanceof Reply.SplitPartition.Split(var next)) {
-          var copy = rows.copy();
-          var draft = new Draft(copy);
-          PartitionState.begin(draft);
-          copy.write(draft);
-          all.put(next.group(), new MemoryPartition(all, callsLeft, settings, copy));
+          all.put(next.group(), new MemoryPartition(all, callsLeft, settings, rows.newPartition()));
         }
       }
       changes.add(List.copyOf(commands), new Draft(rows), rows);
