@@ -33,7 +33,8 @@ public final class SplitObstacles {
 
   /** Returns a sentence about the first one that is found; empty if the index can be split. */
   public static Optional<String> find(Index index) throws IOException {
-    // Until then, a split can share its log entry with a trim, which would delete the moved keys.
+    // Below this level, a split can share its log entry with a trim, which would delete the keys of
+    // the new partition before they are copied.
     if (index.query(new Query.ReadFeatureLevel()) < WorkBudget.LEVEL) {
       return Optional.of("the upgrade is not finished yet; see 'ninebark upgrade'");
     }

@@ -51,7 +51,10 @@ public final class IndexStateMachine {
   private final byte[] repliesKey;
   private final BooleanSupplier hasBudget;
 
-  /** Position of the first split or merge; empty if the feature level cannot defer commands. */
+  /**
+   * Position of the entry's first split or merge. Empty if it has none, or if replicas of release
+   * 0.3.0 may apply the entry too, which cannot defer a command.
+   */
   private final OptionalInt rangeChange;
 
   /** The last batch whose replies the submitter had acknowledged; empty for a new submitter. */
@@ -261,7 +264,8 @@ public final class IndexStateMachine {
   }
 
   private void cleanUp(Batch batch) {
-    // After a split, it would forget a deleted bucket whose uploads the new partition still has.
+    // The clean-up must not share an entry with a split either. It would find no more uploads of a
+    // deleted bucket in the smaller range, and forget that bucket before the rows are copied.
     if (rangeChange.equals(OptionalInt.of(0))) {
       return;
     }
