@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Explores schedules of real replicas; see metadata/CONSENSUS.md. */
 class ExplorerTest {
-  private static final long SAMPLE_SEEDS = 29;
+  private static final long SAMPLE_SEEDS = 44;
   private static final long FIRST_WITHOUT_OPENING = 12;
   private static final long SOAK_SEEDS = 2000;
   private static final long UNLIMITED = Integer.MAX_VALUE;

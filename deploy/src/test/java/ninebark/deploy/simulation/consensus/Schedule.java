@@ -48,6 +48,7 @@ final class Schedule {
   private static final int MAX_SERVERS = 7;
   private static final int OPENING_PERIOD = 100;
   private static final int FIRST_RESTING_OPENING = 20;
+  private static final int FIRST_RESTARTING_OPENING = 35;
   private static final Duration MAX_WAIT = Duration.ofMinutes(2);
   private static final Duration TICK = Duration.ofMillis(250);
 
@@ -200,13 +201,22 @@ final class Schedule {
   }
 
   boolean hasOpening() {
-    return opening() <= LASTING_FAULTS.size() + 1 || rests();
+    return opening() <= LASTING_FAULTS.size() + 1
+        || rests()
+        || faultOfOpening(FIRST_RESTARTING_OPENING).isPresent();
   }
 
   /** Returns true if the schedule consists of a rest, and of a single fault that begins in it. */
   boolean rests() {
-    return opening() >= FIRST_RESTING_OPENING
-        && opening() < FIRST_RESTING_OPENING + LASTING_FAULTS.size();
+    return faultOfOpening(FIRST_RESTING_OPENING).isPresent();
+  }
+
+  /** Returns this schedule's fault, if its opening is among those that begin with {@code first}. */
+  private Optional<Fault> faultOfOpening(int first) {
+    int position = opening() - first;
+    return position >= 0 && position < LASTING_FAULTS.size()
+        ? Optional.of(LASTING_FAULTS.get(position))
+        : Optional.empty();
   }
 
   private void open() {
@@ -228,9 +238,29 @@ final class Schedule {
           seed / OPENING_PERIOD % 2 == 0 ? leader : any(wanted()));
     } else if (opening == faultCount) {
       serveWithSlowDrives();
-    } else {
+    } else if (opening == faultCount + 1) {
       resign(leader);
+    } else {
+      serveAfterRestarts(faultOfOpening(FIRST_RESTARTING_OPENING).orElseThrow(), leader);
     }
+  }
+
+  /** The leader keeps a majority, but too few of its followers have seen it healthy to be one. */
+  private void serveAfterRestarts(Fault fault, Machine leader) {
+    var _ = faults.cause(fault, leader);
+    wanted().stream()
+        .filter(each -> !each.equals(leader))
+        .limit((wanted().size() - 1) / 2)
+        .forEach(this::restart);
+    count("faults with restarts");
+    // A leader that nobody reaches still serves the clients on its own machine.
+    load.hasClients = each -> !each.equals(leader);
+    long begun = load.now();
+    await(
+        "no progress after %s at %s".formatted(fault, leader),
+        () -> load.hasProgressedSince(begun));
+    load.hasClients = _ -> true;
+    faults.repairAll();
   }
 
   /** Each commit takes longer than the usual timeout of a request. */
@@ -309,11 +339,25 @@ final class Schedule {
         }
       }
     }
+    if (random.nextInt(3) == 0) {
+      wanted().stream().filter(_ -> random.nextBoolean()).forEach(this::restart);
+    }
+    load.hasClients = each -> healthy.contains(each) || each.equals(gateway);
     long begun = load.now();
     // A change of voters that was under way may still take the majority away.
     await(
         "no progress with the majority " + healthy,
         () -> load.hasProgressedSince(begun) || !isMajority(healthy));
+    load.hasClients = _ -> true;
+  }
+
+  /** The new process has never seen the other machines without their present faults. */
+  private void restart(Machine machine) {
+    if (machine.process.isAlive()) {
+      log("{} is killed", machine);
+      machine.kill();
+      machine.start();
+    }
   }
 
   private boolean isMajority(List<Machine> machines) {

@@ -43,7 +43,8 @@ public record GroupHealth(int voterCount, Map<String, Server> servers, Set<Strin
    * @param process changes with each start, so that the delays of a downtime do not count
    *     afterwards
    * @param drive the {@link ProbeDelay} of its index drive
-   * @param links the same for its links, by the process at their other end
+   * @param links the same for its links. Each is listed by the id of the server at its other end,
+   *     and by the process that last answered there; release 0.3.0 knows only the latter.
    * @param staysAway true if it would rather not lead
    * @param busyMillis the time for which its monitor has recently waited for a processor
    */
@@ -53,7 +54,11 @@ public record GroupHealth(int voterCount, Map<String, Server> servers, Set<Strin
       long freeBytes,
       Map<String, Reading> links,
       boolean staysAway,
-      long busyMillis) {}
+      long busyMillis) {
+    /** Stands in for the report of a server that has never answered. */
+    static final Server UNREACHED =
+        new Server("", Reading.NONE, Long.MAX_VALUE, Map.of(), false, 0);
+  }
 
   enum Impairment {
     LINK("most other machines reach it late or not at all"),
@@ -68,22 +73,26 @@ public record GroupHealth(int voterCount, Map<String, Server> servers, Set<Strin
   }
 
   Optional<Impairment> impairment(String voter) {
-    return Optional.ofNullable(servers.get(voter))
-        .flatMap(
-            suspect ->
-                Stream.of(Impairment.values())
-                    .filter(kind -> isMajority(witness -> isBetterOff(witness, suspect, kind)))
-                    .findFirst());
+    return Stream.of(Impairment.values())
+        .filter(kind -> isMajority(witness -> isBetterOff(witness, voter, kind)))
+        .findFirst();
   }
 
-  private boolean isBetterOff(Server witness, Server suspect, Impairment kind) {
+  private boolean isBetterOff(Server witness, String voter, Impairment kind) {
+    var suspect = servers.getOrDefault(voter, Server.UNREACHED);
     return switch (kind) {
       case SPACE ->
           suspect.freeBytes <= IndexFolder.MIN_FREE_BYTES
               && witness.freeBytes > IndexFolder.MIN_FREE_BYTES;
       case DRIVE -> isOutlier(witness, suspect.drive, witness.drive);
       case LINK -> {
-        var delay = witness.links.getOrDefault(suspect.process, Reading.NONE);
+        // The witnesses may have reached different processes of a silent voter, or none at all.
+        var delay =
+            witness.links.getOrDefault(
+                current.contains(voter) || !witness.links.containsKey(voter)
+                    ? suspect.process
+                    : voter,
+                Reading.NONE);
         yield isMajority(
             other ->
                 isOutlier(

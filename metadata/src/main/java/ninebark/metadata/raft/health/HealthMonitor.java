@@ -276,9 +276,12 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
   private GroupHealth.Server report() {
     long now = System.nanoTime();
     var delays = new HashMap<String, ProbeDelay.Reading>();
-    for (var link : links.values()) {
-      link.report.ifPresent(other -> delays.put(other.process(), link.delay.read(now)));
-    }
+    links.forEach(
+        (id, link) -> {
+          var delay = link.delay.read(now);
+          delays.put(id, delay);
+          link.report.ifPresent(other -> delays.put(other.process(), delay));
+        });
     return new GroupHealth.Server(
         process,
         drive.read(now),

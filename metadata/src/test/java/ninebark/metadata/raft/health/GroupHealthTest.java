@@ -121,6 +121,31 @@ class GroupHealthTest {
         .isEqualTo(isImpaired);
   }
 
+  /** The servers b and c have waited for a for long, and list that wait under these names. */
+  @ParameterizedTest
+  @CsvSource({
+    "never reached, '', a, a, b c, true",
+    "c started later, new, a new, a, b c, true",
+    "c missed a restart, new, a new, a old, b c, true",
+    "c runs 0.3.0, new, a new, new, b c, true",
+    "a has just returned, new, a old, a old, a b c, false"
+  })
+  void a_silent_voter_is_impaired_whichever_of_its_processes_the_others_have_reached(
+      String name, String process, String ofB, String ofC, String current, boolean isImpaired) {
+    var servers = new HashMap<>(Map.of("b", waiting("b", ofB), "c", waiting("c", ofC)));
+    if (!process.isEmpty()) {
+      servers.put("a", waiting(process, ""));
+    }
+    var health = new GroupHealth(3, servers, Set.of(current.split(" ", -1)));
+    assertThat(health.impairment("a").isPresent()).as(name).isEqualTo(isImpaired);
+  }
+
+  private static GroupHealth.Server waiting(String process, String names) {
+    var links = new HashMap<>(Map.of("b", Reading.NONE, "c", Reading.NONE));
+    List.of(names.split(" ", -1)).forEach(name -> links.put(name, new Reading(5000, 5000)));
+    return new GroupHealth.Server(process, Reading.NONE, Long.MAX_VALUE, links, false, 0);
+  }
+
   private static GroupHealth.Server probed(long millis, int period) {
     var delay = new ProbeDelay();
     long now = 0;
