@@ -47,6 +47,7 @@ class Machine:
     def __init__(self, name, original_root, work, logs):
         self.name = name
         self.address = next(addresses)
+        self.package = None
         self.root = work / name
         self.log = logs / f"{name}.log"
         self.service = None
@@ -97,6 +98,7 @@ class Machine:
         self.run("dpkg", "--install", "--force-unsafe-io", "/tmp/ninebark.deb")
         self.set_memory(USUAL_MIB)
         copy.unlink()
+        self.package = package
         if is_first:
             link_caches(self.root, caches)
         else:

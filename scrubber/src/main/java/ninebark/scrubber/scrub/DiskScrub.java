@@ -106,7 +106,7 @@ final class DiskScrub implements Worker.Owner {
   /** The part of the interval after which the pass should be where it is; 1 while unknown. */
   private volatile double scheduledShare = 1;
 
-  private int startsSeen;
+  private volatile int startsSeen;
 
   /**
    * The passes of one disk.
@@ -162,6 +162,11 @@ final class DiskScrub implements Worker.Owner {
 
   /** Replaces the progress by that of the background leader. */
   void adopt(ScrubProgress saved) {
+    if (saved.pass() != progress().pass()) {
+      // The leader has begun the pass that was requested. This is noted here, because further
+      // requests may arrive before the scrub's own thread looks at the progress.
+      startsSeen = control.starts();
+    }
     adopted.set(saved);
     watch.dueIn(Duration.ZERO);
   }
@@ -253,10 +258,6 @@ final class DiskScrub implements Worker.Owner {
   private void applyAdopted() {
     var saved = adopted.get();
     if (saved != null) {
-      if (saved.pass() != progress.pass()) {
-        // The leader has begun the pass that was requested.
-        startsSeen = control.starts();
-      }
       progress = saved;
       adopted.compareAndSet(saved, null);
     }

@@ -252,6 +252,40 @@ class DiskScrubTest {
     thread.join();
   }
 
+  /** A new leader's scrubs wait for some time before they look at what they have adopted. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_request_is_not_taken_for_fulfilled_by_a_pass_that_was_adopted_before_it(boolean isDone)
+      throws Exception {
+    fill(50);
+    var first = ScrubProgress.first(id, now);
+    var scrub = scrub(first, 0, Optional.empty());
+    var second = first.end(now).next(now);
+    scrub.adopt(isDone ? second.end(now) : second);
+    now = now.plusSeconds(30);
+    control.start();
+
+    var progress = runUntil(scrub, () -> !read.isEmpty() && scrub.progress().isDone());
+
+    assertThat(progress.began()).isEqualTo(now);
+    assertThat(read).containsExactlyInAnyOrderElementsOf(storedBytes());
+  }
+
+  @Test
+  void a_requested_pass_that_the_former_leader_has_begun_is_continued() throws Exception {
+    fill(50);
+    var first = ScrubProgress.first(id, now).end(now);
+    var scrub = scrub(first, 0, Optional.empty());
+    control.start();
+    var requested = first.next(now);
+    scrub.adopt(requested);
+    now = now.plusSeconds(30);
+
+    var progress = runUntil(scrub, () -> scrub.progress().isDone());
+
+    assertThat(progress.began()).isEqualTo(requested.began());
+  }
+
   @Test
   void it_waits_while_paused_not_leader_during_urgent_repairs_and_while_its_disk_is_offline()
       throws Exception {
