@@ -85,19 +85,12 @@ public record Scrubber(
     var load = new ClientLoad(ScrubConfig.BUSY_BYTES_PER_SECOND, clientBytes, System::nanoTime);
     Function<DiskId, Optional<ShardDisk>> reachable = store.disks()::disk;
 
-    var referenceState = new StripeReferenceLookup(store.index());
+    var references = new StripeReferenceLookup(store.index());
     var repair =
         new Repairer(
-            map,
-            reachable,
-            store.tasks(),
-            referenceState,
-            load::isBusy,
-            repairConfig,
-            clock,
-            meters);
+            map, reachable, store.tasks(), references, load::isBusy, repairConfig, clock, meters);
     var damage = new PendingDamage(store.index(), repair::damage);
-    var missing = new MissingShardReports(map, repair::losses, damage, referenceState);
+    var missing = new MissingShardReports(map, repair::losses, damage, references);
     legacyJournal.ifPresent(folder -> importJournal(folder, store, repair, missing));
     var control = new ScrubControl(clock, isBackgroundLeader, map.activity());
     var scrub = new ScrubScheduler(scrubConfig, store, load, control, clock, repair, meters);
@@ -125,7 +118,7 @@ public record Scrubber(
     countIncompleteGroups(map, meters);
     var verifier =
         new RedundancyVerifier(
-            map, reachable, referenceState, repair, damage, isBackgroundLeader, clock);
+            map, reachable, references, repair, damage, isBackgroundLeader, clock);
     return new Scrubber(repair, scrub, check, verifier, missing, statistics, load);
   }
 

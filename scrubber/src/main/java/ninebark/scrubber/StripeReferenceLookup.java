@@ -2,20 +2,21 @@ package ninebark.scrubber;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.function.Function;
 import ninebark.metadata.Index;
+import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
 import ninebark.scrubber.repair.StripeReferenceState;
+import ninebark.scrubber.repair.StripeReferences;
 import ninebark.scrubber.state.StripeKey;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Asks the index whether a stripe is referenced. */
-record StripeReferenceLookup(Index index) implements Function<StripeKey, StripeReferenceState> {
+public record StripeReferenceLookup(Index index) implements StripeReferences {
   private static final Logger LOG = LoggerFactory.getLogger(StripeReferenceLookup.class);
 
   @Override
-  public StripeReferenceState apply(StripeKey stripe) {
+  public StripeReferenceState stateOf(StripeKey stripe) {
     try {
       // The GC watermark first: no later commit can reference a stripe that is older than it.
       long gcWatermark = index.query(new Query.ReadLowestGcWatermark());
@@ -29,6 +30,26 @@ record StripeReferenceLookup(Index index) implements Function<StripeKey, StripeR
       // Repairing a shard of an orphan is harmless; not repairing a referenced one may lose data.
       LOG.debug("stripe {}: the index does not say whether it is referenced", stripe, offline);
       return StripeReferenceState.UNKNOWN;
+    }
+  }
+
+  /** The ledger lists deleted parts until they are erased, so they are not recognized. */
+  @Override
+  public boolean isUnused(StripeKey stripe) {
+    var state = stateOf(stripe);
+    if (state != StripeReferenceState.REFERENCED) {
+      return state.isUnreferenced();
+    }
+    var find =
+        new Query.FindReferences(List.of(new Ledger.Position(stripe.group(), stripe.stripe())));
+    try {
+      // The partitions answer one after the other, so a rename can hide an object from one query.
+      return index.query(find).isEmpty()
+          && index.query(new Query.ReadLedgerStatus()).isComplete()
+          && index.query(find).isEmpty();
+    } catch (IOException offline) {
+      LOG.debug("stripe {}: the index does not say whether it is garbage", stripe, offline);
+      return false;
     }
   }
 }

@@ -18,7 +18,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.Command;
 import ninebark.metadata.CurrentClusterMap;
@@ -29,12 +28,12 @@ import ninebark.scrubber.check.RedundancyVerifier;
 import ninebark.scrubber.repair.RepairConfig;
 import ninebark.scrubber.repair.Repairer;
 import ninebark.scrubber.repair.StripeReferenceState;
+import ninebark.scrubber.repair.StripeReferences;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.scrubber.scrub.ScrubControl;
 import ninebark.scrubber.scrub.ScrubScheduler;
 import ninebark.scrubber.scrub.ScrubbedStore;
 import ninebark.scrubber.state.PendingDamage;
-import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.throttle.ClientLoad;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
@@ -248,7 +247,7 @@ class NodeWorkCostTest {
       BooleanSupplier isDone)
       throws Exception {
     var clock = InstantSource.system();
-    Function<StripeKey, StripeReferenceState> referenced = _ -> StripeReferenceState.REFERENCED;
+    StripeReferences referenced = _ -> StripeReferenceState.REFERENCED;
     try (var repair =
             new Repairer(
                 map,

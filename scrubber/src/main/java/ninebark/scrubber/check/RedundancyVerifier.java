@@ -32,8 +32,8 @@ import ninebark.scrubber.repair.ListedStripe;
 import ninebark.scrubber.repair.MissingShardReports;
 import ninebark.scrubber.repair.RepairRequests;
 import ninebark.scrubber.repair.StripeReferenceState;
+import ninebark.scrubber.repair.StripeReferences;
 import ninebark.scrubber.state.PendingDamage;
-import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
 import ninebark.scrubber.throttle.Parallelism;
 import ninebark.storagenode.ClusterMap;
@@ -113,7 +113,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
 
   private final CurrentClusterMap map;
   private final Function<DiskId, Optional<ShardDisk>> disks;
-  private final Function<StripeKey, StripeReferenceState> referenceState;
+  private final StripeReferences references;
   private final RepairRequests repairs;
   private final PendingDamage damage;
   private final BooleanSupplier isBackgroundLeader;
@@ -153,19 +153,19 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   private record Report(long number, long seenNanos) {}
 
   /**
-   * @param referenceState returns whether the index references a stripe
+   * @param references says whether the index references a stripe
    * @param repairs takes stripes that need repair
    * @param isBackgroundLeader true while this process verifies groups
    */
   public RedundancyVerifier(
       CurrentClusterMap map,
       Function<DiskId, Optional<ShardDisk>> disks,
-      Function<StripeKey, StripeReferenceState> referenceState,
+      StripeReferences references,
       RepairRequests repairs,
       PendingDamage damage,
       BooleanSupplier isBackgroundLeader,
       InstantSource clock) {
-    this(map, disks, referenceState, repairs, damage, isBackgroundLeader, clock, System::nanoTime);
+    this(map, disks, references, repairs, damage, isBackgroundLeader, clock, System::nanoTime);
   }
 
   /**
@@ -174,7 +174,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   RedundancyVerifier(
       CurrentClusterMap map,
       Function<DiskId, Optional<ShardDisk>> disks,
-      Function<StripeKey, StripeReferenceState> referenceState,
+      StripeReferences references,
       RepairRequests repairs,
       PendingDamage damage,
       BooleanSupplier isBackgroundLeader,
@@ -183,7 +183,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
     this.nanos = nanos;
     this.map = map;
     this.disks = disks;
-    this.referenceState = referenceState;
+    this.references = references;
     this.repairs = repairs;
     this.damage = damage;
     this.isBackgroundLeader = isBackgroundLeader;
@@ -634,7 +634,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
         // The repair of an orphan is dropped, so its shards would never arrive.
         return missing(member.group, repair.seen).isEmpty()
             || (!isQueued
-                && referenceState.apply(repair.seen.stripe()) == StripeReferenceState.ORPHANED);
+                && references.stateOf(repair.seen.stripe()) == StripeReferenceState.ORPHANED);
       }
       // If its batch has not written a shard, the stripe's label and the index must say why.
       repair.isInBatch = isQueued;
@@ -695,8 +695,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
       return false;
     }
     boolean isReported = !missing.common(group.missing().reportedShards()).isEmpty();
-    if (!(isReported && isReadable(group, seen))
-        && referenceState.apply(seen.stripe()).isUnreferenced()) {
+    if (!(isReported && isReadable(group, seen)) && references.isUnused(seen.stripe())) {
       // The rest of a failed write or of a deleted object; the consistency check erases it. A write
       // in progress reports by itself which shards it could not store.
       return false;
@@ -757,7 +756,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   private boolean areRepaired(Stream<StripeLoss> losses) throws InterruptedException {
     long droppedBefore = repairs.droppedCount();
     var waiting =
-        losses.filter(loss -> !referenceState.apply(loss.stripe()).isUnreferenced()).iterator();
+        losses.filter(loss -> !references.stateOf(loss.stripe()).isUnreferenced()).iterator();
     var open = new ArrayDeque<StripeLoss>();
     long ended = nanos.getAsLong();
     while (waiting.hasNext() || !open.isEmpty()) {

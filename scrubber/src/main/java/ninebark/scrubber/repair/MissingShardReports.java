@@ -10,14 +10,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.scrubber.state.PendingDamage;
-import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.MissingShards;
@@ -49,7 +47,7 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
 
   private final CurrentClusterMap map;
   private final Supplier<? extends Collection<StripeLoss>> losses;
-  private final Function<StripeKey, StripeReferenceState> referenceState;
+  private final StripeReferences references;
   private final PendingDamage damage;
   private final LongSupplier nanos;
   private final BackgroundLoop loop;
@@ -69,8 +67,8 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
       CurrentClusterMap map,
       Supplier<? extends Collection<StripeLoss>> losses,
       PendingDamage damage,
-      Function<StripeKey, StripeReferenceState> referenceState) {
-    this(map, losses, damage, referenceState, System::nanoTime);
+      StripeReferences references) {
+    this(map, losses, damage, references, System::nanoTime);
   }
 
   /**
@@ -80,9 +78,9 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
       CurrentClusterMap map,
       Supplier<? extends Collection<StripeLoss>> losses,
       PendingDamage damage,
-      Function<StripeKey, StripeReferenceState> referenceState,
+      StripeReferences references,
       LongSupplier nanos) {
-    this.referenceState = referenceState;
+    this.references = references;
     this.map = map;
     this.damage = damage;
     this.losses = losses;
@@ -143,7 +141,7 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
     // A download of a deleted object finds its shards erased, which is no loss. An upload that is
     // not committed yet has reported its gap itself.
     return known.gaps().keySet().stream().anyMatch(gap -> loss.shards().minus(gap).isEmpty())
-        || !referenceState.apply(loss.stripe()).isUnreferenced();
+        || !references.isUnused(loss.stripe());
   }
 
   /** Reports all of these gaps if any is due, so that their renewals take one change of the map. */

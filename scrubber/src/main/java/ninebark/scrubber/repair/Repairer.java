@@ -165,14 +165,14 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
       };
 
   /**
-   * @param referenceState returns whether the index references a stripe; called before each repair
+   * @param references says whether the index references a stripe; asked before each repair
    * @param clientsAreBusy true while repairs must leave clients a share of the disks
    */
   public Repairer(
       Supplier<ClusterMap> map,
       Function<DiskId, Optional<ShardDisk>> disks,
       DiskTasks tasks,
-      Function<StripeKey, StripeReferenceState> referenceState,
+      StripeReferences references,
       BooleanSupplier clientsAreBusy,
       RepairConfig config,
       InstantSource clock,
@@ -183,7 +183,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     this.config = config;
     this.clientsAreBusy = clientsAreBusy;
     this.clock = clock;
-    repair = new StripeRepair(map, disks, tasks, referenceState, ParallelTasks.VIRTUAL);
+    repair = new StripeRepair(map, disks, tasks, references, ParallelTasks.VIRTUAL);
     schedule = new RepairSchedule(config);
     rebuilds = new RebuildMeter(config.busySharePercent());
     metrics = new RepairMetrics(meters, this);

@@ -77,19 +77,19 @@ final class StripeRepair {
   private final Supplier<ClusterMap> map;
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final DiskTasks tasks;
-  private final Function<StripeKey, StripeReferenceState> referenceState;
+  private final StripeReferences references;
   private final ParallelTasks parallel;
 
   StripeRepair(
       Supplier<ClusterMap> map,
       Function<DiskId, Optional<ShardDisk>> disks,
       DiskTasks tasks,
-      Function<StripeKey, StripeReferenceState> referenceState,
+      StripeReferences references,
       ParallelTasks parallel) {
     this.map = map;
     this.disks = disks;
     this.tasks = tasks;
-    this.referenceState = referenceState;
+    this.references = references;
     this.parallel = parallel;
   }
 
@@ -121,7 +121,7 @@ final class StripeRepair {
   }
 
   RepairOutcome run(PlannedRepair plan) throws InterruptedException {
-    if (referenceState.apply(plan.loss().stripe()) == StripeReferenceState.ORPHANED) {
+    if (references.stateOf(plan.loss().stripe()) == StripeReferenceState.ORPHANED) {
       return new RepairOutcome.Unreferenced();
     }
     return new Attempt(plan).run();
@@ -194,7 +194,7 @@ final class StripeRepair {
       var found = Set.copyOf(results.values());
       return found.equals(Set.of(Found.MISSING))
           || (found.equals(Set.of(Found.MISSING, Found.UNAVAILABLE))
-              && referenceState.apply(stripe).isUnreferenced());
+              && references.isUnused(stripe));
     }
 
     /**
@@ -203,10 +203,12 @@ final class StripeRepair {
      * would count as incomplete, and no disk of it could be drained.
      */
     private RepairOutcome beyondRepair(String reason) {
-      if (wasDiskUnavailable
-          || repairedCount > 0
-          || !referenceState.apply(stripe).isUnreferenced()) {
+      if (wasDiskUnavailable || repairedCount > 0 || !references.isUnused(stripe)) {
         return attempted(reason);
+      }
+      if (!references.stateOf(stripe).isUnreferenced()) {
+        // Only the reference counts may decide an erasure, so garbage collection does it.
+        return new RepairOutcome.Unreferenced();
       }
       try {
         for (var each : damagedShards) {

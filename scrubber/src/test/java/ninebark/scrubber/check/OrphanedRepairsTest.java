@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
@@ -19,6 +18,7 @@ import ninebark.scrubber.repair.RepairConfig;
 import ninebark.scrubber.repair.RepairRequests;
 import ninebark.scrubber.repair.Repairer;
 import ninebark.scrubber.repair.StripeReferenceState;
+import ninebark.scrubber.repair.StripeReferences;
 import ninebark.scrubber.state.PendingDamage;
 import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
@@ -35,8 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("gate")
 class OrphanedRepairsTest {
   private static final GroupId GROUP = new GroupId(0);
-  private static final Function<StripeKey, StripeReferenceState> REFERENCED =
-      _ -> StripeReferenceState.REFERENCED;
+  private static final StripeReferences REFERENCED = _ -> StripeReferenceState.REFERENCED;
 
   private final SimulatedStore store;
   private final CurrentClusterMap map;
