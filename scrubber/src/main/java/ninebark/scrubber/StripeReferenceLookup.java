@@ -35,16 +35,13 @@ public record StripeReferenceLookup(Index index) implements StripeReferences {
 
   /** The ledger lists deleted parts until they are erased, so they are not recognized. */
   @Override
-  public boolean isUnused(StripeKey stripe) {
-    var state = stateOf(stripe);
-    if (state != StripeReferenceState.REFERENCED) {
-      return state.isUnreferenced();
-    }
+  public boolean isGarbage(StripeKey stripe) {
     var find =
         new Query.FindReferences(List.of(new Ledger.Position(stripe.group(), stripe.stripe())));
     try {
       // The partitions answer one after the other, so a rename can hide an object from one query.
-      return index.query(find).isEmpty()
+      return stateOf(stripe) == StripeReferenceState.REFERENCED
+          && index.query(find).isEmpty()
           && index.query(new Query.ReadLedgerStatus()).isComplete()
           && index.query(find).isEmpty();
     } catch (IOException offline) {

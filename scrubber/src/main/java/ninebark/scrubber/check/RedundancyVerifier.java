@@ -34,6 +34,7 @@ import ninebark.scrubber.repair.RepairRequests;
 import ninebark.scrubber.repair.StripeReferenceState;
 import ninebark.scrubber.repair.StripeReferences;
 import ninebark.scrubber.state.PendingDamage;
+import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
 import ninebark.scrubber.throttle.Parallelism;
 import ninebark.storagenode.ClusterMap;
@@ -631,15 +632,19 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
         throws IOException, InterruptedException {
       if (!repair.isInBatch) {
         repair.hasFailed = !isQueued;
-        // The repair of an orphan is dropped, so its shards would never arrive.
         return missing(member.group, repair.seen).isEmpty()
-            || (!isQueued
-                && references.stateOf(repair.seen.stripe()) == StripeReferenceState.ORPHANED);
+            || (!isQueued && isGivenUp(repair.seen.stripe()));
       }
       // If its batch has not written a shard, the stripe's label and the index must say why.
       repair.isInBatch = isQueued;
       return isRebuilt(member, repair.seen)
           || (!isQueued && !isToBeRepaired(member.group, repair.seen));
+    }
+
+    /** The repairs of orphans and of unreadable garbage are dropped, so no shard would arrive. */
+    private boolean isGivenUp(StripeKey stripe) {
+      return references.stateOf(stripe) == StripeReferenceState.ORPHANED
+          || references.isGarbage(stripe);
     }
 
     private void finish(Member member) throws IOException, InterruptedException {
@@ -695,9 +700,16 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
       return false;
     }
     boolean isReported = !missing.common(group.missing().reportedShards()).isEmpty();
-    if (!(isReported && isReadable(group, seen)) && references.isUnused(seen.stripe())) {
+    if (!(isReported && isReadable(group, seen))
+        && references.stateOf(seen.stripe()).isUnreferenced()) {
       // The rest of a failed write or of a deleted object; the consistency check erases it. A write
       // in progress reports by itself which shards it could not store.
+      return false;
+    }
+    if (seen.held().size() < group.scheme().k()
+        && !isReadable(group, seen)
+        && references.isGarbage(seen.stripe())) {
+      // The rest of a stripe that was erased while some of its disks were offline.
       return false;
     }
     request(new StripeLoss(seen.stripe(), missing, ShardSet.EMPTY, clock.instant()));

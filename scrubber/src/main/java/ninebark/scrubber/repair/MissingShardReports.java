@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.scrubber.state.PendingDamage;
+import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.MissingShards;
@@ -57,6 +58,9 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
   private final Map<Gap, Long> reportedNanos = new ConcurrentHashMap<>();
 
   private final Set<Gap> queued = ConcurrentHashMap.newKeySet();
+
+  /** The stripes to repair that are known as garbage, so that the index is asked only once. */
+  private final Set<StripeKey> garbage = ConcurrentHashMap.newKeySet();
 
   private record Gap(GroupId group, ShardSet shards) {}
 
@@ -116,7 +120,11 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
       known.put(group.id(), group.missing());
     }
     Set<Gap> gaps = new HashSet<>();
-    for (var loss : losses.get()) {
+    var open = losses.get();
+    if (!garbage.isEmpty()) {
+      garbage.retainAll(open.stream().map(StripeLoss::stripe).collect(Collectors.toSet()));
+    }
+    for (var loss : open) {
       var gap = new Gap(loss.stripe().group(), loss.shards());
       if (!gaps.contains(gap) && counts(loss, known.getOrDefault(gap.group, MissingShards.NONE))) {
         gaps.add(gap);
@@ -141,7 +149,18 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
     // A download of a deleted object finds its shards erased, which is no loss. An upload that is
     // not committed yet has reported its gap itself.
     return known.gaps().keySet().stream().anyMatch(gap -> loss.shards().minus(gap).isEmpty())
-        || !references.isUnused(loss.stripe());
+        || isInUse(loss.stripe());
+  }
+
+  private boolean isInUse(StripeKey stripe) {
+    if (garbage.contains(stripe) || references.stateOf(stripe).isUnreferenced()) {
+      return false;
+    }
+    if (references.isGarbage(stripe)) {
+      garbage.add(stripe);
+      return false;
+    }
+    return true;
   }
 
   /** Reports all of these gaps if any is due, so that their renewals take one change of the map. */

@@ -7,13 +7,14 @@ public interface StripeReferences {
   StripeReferenceState stateOf(StripeKey stripe);
 
   /**
-   * Returns true if the index says that no object or upload uses a stripe now, so that its missing
-   * shards are no loss. This costs more than {@link #stateOf}.
+   * Returns true if the index says that only a garbage queue references a stripe. For a pack, this
+   * reads all its references.
    *
-   * <p>It includes stripes that only the garbage queue references. After a split of the index,
-   * another partition may have had them in its queue too, and erased them already.
+   * <p>Garbage is repaired like other data, because downloads and index snapshots may need it. But
+   * its missing shards are no loss: after a split of the index, another partition may have had the
+   * stripe in its queue too, and erased it already.
    */
-  default boolean isUnused(StripeKey stripe) {
-    return stateOf(stripe).isUnreferenced();
+  default boolean isGarbage(StripeKey stripe) {
+    return false;
   }
 }

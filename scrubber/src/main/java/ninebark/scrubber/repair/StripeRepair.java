@@ -194,7 +194,7 @@ final class StripeRepair {
       var found = Set.copyOf(results.values());
       return found.equals(Set.of(Found.MISSING))
           || (found.equals(Set.of(Found.MISSING, Found.UNAVAILABLE))
-              && references.isUnused(stripe));
+              && (references.stateOf(stripe).isUnreferenced() || references.isGarbage(stripe)));
     }
 
     /**
@@ -203,12 +203,12 @@ final class StripeRepair {
      * would count as incomplete, and no disk of it could be drained.
      */
     private RepairOutcome beyondRepair(String reason) {
-      if (wasDiskUnavailable || repairedCount > 0 || !references.isUnused(stripe)) {
+      if (wasDiskUnavailable || repairedCount > 0) {
         return attempted(reason);
       }
       if (!references.stateOf(stripe).isUnreferenced()) {
-        // Only the reference counts may decide an erasure, so garbage collection does it.
-        return new RepairOutcome.Unreferenced();
+        // The rest of garbage is left to garbage collection.
+        return references.isGarbage(stripe) ? new RepairOutcome.Unreferenced() : attempted(reason);
       }
       try {
         for (var each : damagedShards) {

@@ -9,9 +9,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.ForwardingIndex;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.StripeReferenceLookup;
 import ninebark.scrubber.repair.MissingShardReports;
@@ -23,6 +27,7 @@ import ninebark.storagenode.background.Activity;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -31,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * were offline at that time have kept their shards.
  */
 @Tag("gate")
+@Timeout(60)
 class ErasedGarbageTest {
   private static final int K = SimulatedStore.SCHEME.k();
   private static final int N = SimulatedStore.SCHEME.n();
@@ -133,12 +139,55 @@ class ErasedGarbageTest {
   }
 
   @Test
-  void garbage_that_can_be_read_is_still_repaired() throws Exception {
+  void the_index_is_not_asked_again_while_garbage_waits_for_its_repair() throws Exception {
     store.delete("key");
-    var _ = keepShards(K);
+    var loss = new StripeLoss(stripe.key(), keepShards(K), ShardSet.EMPTY, store.now);
+    var queries = new AtomicInteger();
+    var counted =
+        new ForwardingIndex() {
+          @Override
+          public Index index() {
+            return store.index;
+          }
+
+          @Override
+          public <R> R query(Query<R> query) {
+            queries.incrementAndGet();
+            return store.index.query(query);
+          }
+        };
+    var reports =
+        new MissingShardReports(
+            map,
+            () -> List.of(loss),
+            new PendingDamage(store.index, List::of),
+            new StripeReferenceLookup(counted));
+    reports.renew();
+    assertThat(queries.getAndSet(0)).isPositive();
+
+    reports.renew();
+
+    assertThat(queries).hasValue(0);
+  }
+
+  /** Downloads and index snapshots may still need it. Only the last shard is reported. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 6})
+  void garbage_that_can_be_read_is_still_repaired(int shard) throws Exception {
+    store.delete("key");
+    store.cluster.assignedDisk(stripe.key().shard(shard)).lose(stripe.key().shard(shard));
 
     assertThat(verify(() -> nanos)).isTrue();
-    await(() -> store.cluster.isComplete(stripe));
+    assertThat(store.cluster.isComplete(stripe)).isTrue();
+  }
+
+  @Test
+  void garbage_that_only_seems_readable_does_not_keep_the_group_incomplete() throws Exception {
+    store.delete("key");
+    var _ = keepShards(K);
+    store.cluster.assignedDisk(stripe.key().shard(1)).flip(stripe.key().shard(1), 3);
+
+    assertThat(verify(() -> nanos)).isTrue();
   }
 
   @Test
