@@ -501,9 +501,12 @@ public final class SimulatedGateway {
         .filter(
             group -> {
               long offline =
-                  group.moving().isPresent()
-                      ? 1
-                      : group.disks().stream().filter(isAbsent).distinct().count();
+                  Stream.concat(
+                          group.disks().stream(),
+                          group.moving().map(PlacementGroup.PositionMove::from).stream())
+                      .filter(isAbsent)
+                      .distinct()
+                      .count();
               return ShardVerification.remainingRedundancy(group, isAbsent)
                   < group.scheme().m() - offline;
             })
