@@ -121,10 +121,22 @@ final class StripeRepair {
   }
 
   RepairOutcome run(PlannedRepair plan) throws InterruptedException {
-    if (references.stateOf(plan.loss().stripe()) == StripeReferenceState.ORPHANED) {
+    if (references.stateOf(plan.loss().stripe()) == StripeReferenceState.ORPHANED
+        && !holdsUpMove(plan)) {
       return new RepairOutcome.Unreferenced();
     }
     return new Attempt(plan).run();
+  }
+
+  /** A move waits for each damaged shard on its source, until that is repaired or erased. */
+  private boolean holdsUpMove(PlannedRepair plan) {
+    return plan.loss().shards().stream()
+        .mapToObj(plan.group()::disksOf)
+        .anyMatch(places -> places.size() > 1 && places.stream().allMatch(this::isOnline));
+  }
+
+  private boolean isOnline(DiskId id) {
+    return disks.apply(id).filter(disk -> disk.state() != DiskState.OFFLINE).isPresent();
   }
 
   /** Returns the shards of each AZ together, and otherwise in the given order. */
@@ -172,7 +184,8 @@ final class StripeRepair {
     RepairOutcome run() throws InterruptedException {
       var label = label();
       if (label.isEmpty()) {
-        return isErased()
+        // During a move, a shard can count as missing although its source has a damaged copy.
+        return damagedShards.isEmpty() && isErased()
             ? new RepairOutcome.Unreferenced()
             : beyondRepair("no shard has a readable label");
       }
@@ -417,7 +430,8 @@ final class StripeRepair {
                       results.containsKey(shard)
                           ? results.get(shard) == Found.READ
                           : !plan.loss().shards().contains(shard)
-                              && group.disksOf(shard).stream().anyMatch(this::isOnline))
+                              && group.disksOf(shard).stream()
+                                  .anyMatch(StripeRepair.this::isOnline))
               .toArray());
     }
 
@@ -480,11 +494,7 @@ final class StripeRepair {
     private boolean canBeVerifiedLater() {
       return found(Found.UNAVAILABLE).stream()
           .mapToObj(group.disks()::get)
-          .anyMatch(this::isOnline);
-    }
-
-    private boolean isOnline(DiskId id) {
-      return disks.apply(id).filter(disk -> disk.state() != DiskState.OFFLINE).isPresent();
+          .anyMatch(StripeRepair.this::isOnline);
     }
 
     /** Compares all shards to find out which one is wrong. */

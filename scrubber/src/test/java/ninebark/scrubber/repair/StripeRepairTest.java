@@ -18,6 +18,8 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.background.ParallelTasks;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The reads, verification and writes of one repair, and its state after an early end. */
 class StripeRepairTest {
@@ -247,6 +249,43 @@ class StripeRepairTest {
       assertThat(repair().run(plan)).isEqualTo(new RepairOutcome.Unreferenced());
       assertThat(disk.holds(key)).isFalse();
     }
+  }
+
+  /** Found by the simulation: a move cannot copy a damaged shard, so it waited for days. */
+  @ParameterizedTest
+  @CsvSource({
+    "UNDECIDED, true, true", "UNDECIDED, true, false",
+    "UNDECIDED, false, true", "UNDECIDED, false, false",
+    "ORPHANED, true, true", "ORPHANED, true, false",
+    "ORPHANED, false, true", "ORPHANED, false, false"
+  })
+  void a_damaged_shard_of_an_unreferenced_stripe_is_repaired_or_erased_for_its_move(
+      StripeReferenceState state, boolean hasLabel, boolean isReadable) throws Exception {
+    referenceState = state;
+    var stripe = write();
+    var key = stripe.key().shard(0);
+    var source = cluster.assignedDisk(key);
+    for (int shard = 1; !isReadable && shard < SCHEME.n(); shard++) {
+      lose(stripe, shard);
+    }
+    if (hasLabel) {
+      source.flip(key, 7);
+    } else {
+      source.damageHeader(key);
+    }
+    var group = cluster.group(key.group());
+    var target =
+        cluster.disks.keySet().stream().filter(id -> !group.uses(id)).findFirst().orElseThrow();
+    cluster.map =
+        cluster.map.withGroups(
+            cluster.map.groups().stream()
+                .map(each -> each.equals(group) ? each.withMove(0, target) : each)
+                .toList());
+
+    var _ = repair().run(plan(stripe, ShardSet.of(0), ShardSet.EMPTY));
+
+    assertThat(cluster.disks.get(target).holds(key)).isEqualTo(isReadable);
+    assertThat(isReadable || !source.holds(key)).isTrue();
   }
 
   @Test
