@@ -220,7 +220,7 @@ final class StripeRepair {
         return attempted(reason);
       }
       if (!references.stateOf(stripe).isUnreferenced()) {
-        // The rest of garbage is left to garbage collection.
+        // If the stripe is in a garbage queue, garbage collection erases its remaining shards.
         return references.isGarbage(stripe) ? new RepairOutcome.Unreferenced() : attempted(reason);
       }
       try {

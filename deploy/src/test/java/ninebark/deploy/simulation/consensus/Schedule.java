@@ -245,7 +245,7 @@ final class Schedule {
     }
   }
 
-  /** The leader keeps a majority, but too few of its followers have seen it healthy to be one. */
+  /** Restarts so many followers that no majority has ever probed the leader without its fault. */
   private void serveAfterRestarts(Fault fault, Machine leader) {
     var _ = faults.cause(fault, leader);
     wanted().stream()
