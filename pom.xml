@@ -6,7 +6,7 @@
 
   <groupId>ninebark</groupId>
   <artifactId>ninebark</artifactId>
-  <version>0.4.0</version>
+  <version>0.5.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Ninebark</name>
   <description>A self-hosted, S3-compatible, erasure-coded distributed object store</description>

@@ -18,8 +18,8 @@ import ninebark.storagenode.record.Since;
  * @param requiredLevel returns the feature level that a command or query needs
  */
 public record Features(int level, ToIntFunction<Object> requiredLevel) {
-  /** Release 0.N.0 has level N, so all new formats until release 0.4.0 share level 4. */
-  public static final int LEVEL = 4;
+  /** Release 0.N.0 has level N, so all new formats until release 0.5.0 share level 5. */
+  public static final int LEVEL = 5;
 
   public static final Features OF_THIS_BUILD = new Features(LEVEL, Features::requiredBy);
 
