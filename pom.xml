@@ -60,6 +60,7 @@
     <picocli.version>4.7.7</picocli.version>
     <caffeine.version>3.3.1</caffeine.version>
     <pcollections.version>5.0.0</pcollections.version>
+    <re2j.version>1.8</re2j.version>
     <kafka.version>4.4.0</kafka.version>
     <nats.version>2.26.4</nats.version>
     <rabbitmq.version>5.38.0</rabbitmq.version>
@@ -260,6 +261,12 @@
         <groupId>com.dynatrace.hash4j</groupId>
         <artifactId>hash4j</artifactId>
         <version>${hash4j.version}</version>
+      </dependency>
+      <!-- Regular expressions in linear time. Java's own backtrack, so a short text can take hours. -->
+      <dependency>
+        <groupId>com.google.re2j</groupId>
+        <artifactId>re2j</artifactId>
+        <version>${re2j.version}</version>
       </dependency>
       <dependency>
         <groupId>org.pcollections</groupId>

@@ -39,6 +39,8 @@ final class Licences {
           "EDL 1.0",
           "EPL-2.0",
           "GNU General Public License (GPL), version 2, with the Classpath exception",
+          // The name of BSD-3-Clause in the description of RE2/J.
+          "Go License",
           "MIT");
 
   private static final Pattern LEGAL_FILE =

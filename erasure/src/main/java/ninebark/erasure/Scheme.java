@@ -1,7 +1,7 @@
 package ninebark.erasure;
 
+import com.google.re2j.Pattern;
 import java.util.Arrays;
-import java.util.regex.Pattern;
 
 /**
  * A systematic Reed-Solomon code over GF(2^8): {@code k} data shards, {@code m} parity shards, and
@@ -16,7 +16,7 @@ public record Scheme(Generator generator, int k, int m) {
   public static final int MAX_SHARDS = 255;
 
   private static final Pattern LABEL =
-      Pattern.compile("(?i)(?:RS\\((?=.*\\))|RS:|(?=\\d+\\+))(\\d{1,3})[,+]\\s?(\\d{1,3})\\)?");
+      Pattern.compile("(?i)(?:RS[(:])?(\\d{1,3})[,+]\\s?(\\d{1,3})\\)?");
   private static final Pattern FORMAT =
       Pattern.compile("rs-(vandermonde|cauchy|power)-(\\d{1,3})-(\\d{1,3})");
 
@@ -65,7 +65,9 @@ public record Scheme(Generator generator, int k, int m) {
   /** Parses the notation of users, {@code RS(6,2)}, and also {@code rs:6,2} and {@code 6+2}. */
   public static Scheme parse(String text) {
     var match = LABEL.matcher(text);
-    if (!match.matches()) {
+    boolean isComplete =
+        text.contains("(") ? text.endsWith(")") : text.contains(":") || text.contains("+");
+    if (!match.matches() || !isComplete) {
       throw new IllegalArgumentException("expected a scheme such as RS(6,2), found '" + text + "'");
     }
     return rs(Integer.parseInt(match.group(1)), Integer.parseInt(match.group(2)));

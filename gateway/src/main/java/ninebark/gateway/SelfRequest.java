@@ -1,5 +1,6 @@
 package ninebark.gateway;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -28,7 +29,8 @@ public final class SelfRequest {
       var response =
           client.send("GET", "/" + AccessLog.HEALTH_BUCKET, "location", new byte[0], TIMEOUT);
       // 503 SlowDown means that this client has used up its memory limit; others are still served.
-      boolean served = response.matches("(?s)HTTP/1.1 [234].*") || response.contains("SlowDown");
+      boolean served =
+          Pattern.matches("(?s)HTTP/1.1 [234].*", response) || response.contains("SlowDown");
       return served
           ? Optional.empty()
           : Optional.of(

@@ -1,6 +1,6 @@
 package ninebark.gateway;
 
-import java.util.regex.Pattern;
+import com.google.re2j.Pattern;
 import ninebark.gateway.http.Exchange;
 import ninebark.gateway.http.HttpService;
 import ninebark.gateway.http.Rejection;

@@ -1,6 +1,6 @@
 package ninebark.metadata;
 
-import java.util.regex.Pattern;
+import com.google.re2j.Pattern;
 
 /**
  * Name of a general purpose bucket.

@@ -1,10 +1,10 @@
 package ninebark.metadata;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * The latest time at which a replica found that it had applied other changes than its peers. It is

@@ -3,6 +3,7 @@ package ninebark.metadata;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The stored status of a version's replication to one target. A version has none until the target
@@ -28,7 +29,7 @@ public record ReplicationMark(String target, State state, String reason) {
 
   public ReplicationMark {
     reason = reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH));
-    reason = reason.replaceAll("[^ -~]", "?");
+    reason = Texts.printableAscii(reason);
   }
 
   /** Returns the mark that a header contains, if it is one. */

@@ -1,10 +1,9 @@
 package ninebark.metadata;
 
-import java.util.regex.Pattern;
+import ninebark.storagenode.text.Texts;
 
 /** Id of a multipart upload: 32 hex digits that cannot be guessed. */
 public record UploadId(String value) implements Comparable<UploadId> {
-  private static final Pattern SHAPE = Pattern.compile("[0-9a-f]{32}");
 
   public UploadId {
     if (!isLegal(value)) {
@@ -14,7 +13,7 @@ public record UploadId(String value) implements Comparable<UploadId> {
   }
 
   public static boolean isLegal(String text) {
-    return SHAPE.matcher(text).matches();
+    return Texts.isHex(text, 32);
   }
 
   @Override

@@ -3,7 +3,7 @@ package ninebark.metadata;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Id of one version of an object, as clients see it.
@@ -42,10 +42,12 @@ public sealed interface VersionId {
 
   /** Id that another store assigned, or that no other store may assign. */
   record Imported(String text) implements VersionId {
-    private static final Pattern LEGAL = Pattern.compile("[A-Za-z0-9._~+-]{16,128}");
+    private static boolean isLegal(String text) {
+      return Texts.consistsOf(text, 16, 128, c -> Texts.isAlphanumericOr("._~+-", c));
+    }
 
     public Imported {
-      if (!LEGAL.matcher(text).matches()) {
+      if (!isLegal(text)) {
         throw new IllegalArgumentException(
             "version id: expected 16 to 128 characters that need no escape in a URL");
       }
@@ -91,9 +93,7 @@ public sealed interface VersionId {
         return Optional.of(new Numbered(millis, number));
       }
     }
-    return Imported.LEGAL.matcher(text).matches()
-        ? Optional.of(new Imported(text))
-        : Optional.empty();
+    return Imported.isLegal(text) ? Optional.of(new Imported(text)) : Optional.empty();
   }
 
   private static boolean isLowerHex(int c) {

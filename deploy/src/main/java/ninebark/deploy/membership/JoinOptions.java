@@ -1,5 +1,6 @@
 package ninebark.deploy.membership;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -16,6 +17,7 @@ import java.util.Set;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.trust.JoinToken;
 import ninebark.storagenode.trust.MemberKeys;
 import ninebark.storagenode.trust.MemberPort;
@@ -90,7 +92,7 @@ public record JoinOptions(
               value(variables, TOKEN_VARIABLE).map(JoinToken::parse),
               secret,
               value(variables, PEERS_VARIABLE).stream()
-                  .flatMap(list -> Arrays.stream(list.split("[,\\s]+")))
+                  .flatMap(list -> Arrays.stream(Pattern.compile("[,\\s]+").split(list)))
                   .map(JoinOptions::parseAddress)
                   .distinct()
                   .toList(),
@@ -164,8 +166,11 @@ public record JoinOptions(
    */
   public Applicant applicant(MemberKeys keys, boolean protectsRootKey) throws IOException {
     var host = address.isPresent() ? address.get().getHostString() : findOwnHost();
-    var label = (host.matches("[0-9.]+") ? hostName() : host).split("\\.", -1)[0];
-    var wished = label.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-").replaceAll("^-", "");
+    var label = (Pattern.matches("[0-9.]+", host) ? hostName() : host).split("\\.", -1)[0];
+    var wished =
+        Texts.withoutPrefix(
+            "-",
+            Pattern.compile("[^a-z0-9]+").matcher(label.toLowerCase(Locale.ROOT)).replaceAll("-"));
     return new Applicant(
         name.orElse(
             wished.isEmpty()

@@ -1,12 +1,12 @@
 package ninebark.deploy.membership;
 
+import com.google.re2j.Pattern;
 import java.net.InetSocketAddress;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import ninebark.metadata.raft.IndexPeer;
 import ninebark.storagenode.record.Since;
 import ninebark.storagenode.trust.ProcessRole;

@@ -1,5 +1,6 @@
 package ninebark.deploy.membership;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -28,7 +29,7 @@ record OwnEntry(
 
   /** Returns true if a machine's address is an IP address that this machine does not have. */
   static boolean hasLostAddress(Machine self) {
-    return self.host().matches("[0-9.]+") && !MemberPort.isOwnAddress(self.host());
+    return Pattern.matches("[0-9.]+", self.host()) && !MemberPort.isOwnAddress(self.host());
   }
 
   /** Updates the entry, and opens the member's port at its address. */

@@ -1,5 +1,6 @@
 package ninebark.deploy.process;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -39,7 +40,7 @@ public final class AddressFile {
             + LocalServer.url(admin)
             + endpoint.map(address -> "\nendpoint=" + LocalServer.url(address)).orElse("")
             + "\n";
-    for (var name : List.of(names.strip().split(" +"))) {
+    for (var name : List.of(Pattern.compile(" +").split(names.strip()))) {
       try {
         Files.deleteIfExists(Path.of(name));
         Files.writeString(Path.of(name), text, StandardOpenOption.CREATE_NEW);

@@ -1,9 +1,10 @@
 package ninebark.erasure.durability;
 
+import com.google.re2j.Pattern;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
@@ -325,8 +326,7 @@ public sealed interface Redundancy {
       return rs(Integer.parseInt(match.group("data")), Integer.parseInt(match.group("parity")));
     }
     var numbers =
-        Pattern.compile(",")
-            .splitAsStream(match.group("numbers"))
+        Arrays.stream(match.group("numbers").split(",", -1))
             .map(number -> Integer.valueOf(number.strip()))
             .toList();
     String name = match.group("name").toLowerCase(Locale.ROOT);

@@ -5,15 +5,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import ninebark.gateway.access.principal.AccountControls;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.access.sigv4.AccessKeys.AccessKey;
 import ninebark.metadata.AccountId;
+import ninebark.storagenode.text.Texts;
 
 /** All accounts of the store. An invalid list is refused as a whole. Immutable. */
 public final class Accounts {
-  private static final Pattern CANONICAL_ID = Pattern.compile("[0-9a-f]{64}");
 
   /** The access keys of root users that are not stored in the index. */
   private final Map<String, AccessKey> keys;
@@ -30,7 +29,7 @@ public final class Accounts {
     var allKeys = new HashMap<String, AccessKey>();
     var names = new HashMap<String, Account>();
     for (var account : accounts) {
-      if (!CANONICAL_ID.matcher(account.id().value()).matches()) {
+      if (!Texts.isHex(account.id().value(), 64)) {
         throw new IllegalArgumentException(
             "account id: found '" + account.id() + "', expected 64 hexadecimal digits");
       }

@@ -1,10 +1,10 @@
 package ninebark.gateway.client;
 
+import com.google.re2j.Pattern;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * The service that encrypts the root key.

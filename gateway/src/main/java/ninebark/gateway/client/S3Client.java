@@ -1,5 +1,6 @@
 package ninebark.gateway.client;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpHeaders;
@@ -19,8 +20,6 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.http.client.WebClient;
@@ -31,6 +30,7 @@ import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.protocol.request.AccountHeader;
 import ninebark.metadata.AccountId;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Client of one store that speaks S3. Once the store has responded, it retries requests that fail
@@ -52,11 +52,9 @@ public final class S3Client implements AutoCloseable {
   private static final Pattern REGION = Pattern.compile("<Region>([a-z0-9-]{1,64})</Region>");
 
   /** In XML, or in JSON as in MinIO's admin API. */
-  private static final Pattern CODE =
-      Pattern.compile("(?<=<Code>)[^<]{1,100}|(?<=\"Code\":\")[^\"]{1,100}");
+  private static final Pattern CODE = Pattern.compile("<Code>([^<]+)|\"Code\":\"([^\"]+)");
 
-  private static final Pattern MESSAGE =
-      Pattern.compile("(?<=<Message>)[^<]{1,1000}|(?<=\"Message\":\")[^\"]{1,1000}");
+  private static final Pattern MESSAGE = Pattern.compile("<Message>([^<]+)|\"Message\":\"([^\"]+)");
 
   private final URI endpoint;
   private final ClientKey key;
@@ -366,9 +364,8 @@ public final class S3Client implements AutoCloseable {
 
   private RequestRefusedException refused(
       String method, String target, int status, String document) {
-    var code = CODE.matcher(document).results().map(MatchResult::group).findFirst();
-    var message =
-        MESSAGE.matcher(document).results().map(found -> unescaped(found.group())).findFirst();
+    var code = field(CODE, document, 100);
+    var message = field(MESSAGE, document, 1_000).map(S3Client::unescaped);
     return new RequestRefusedException(
         this,
         status,
@@ -387,5 +384,13 @@ public final class S3Client implements AutoCloseable {
   @Override
   public void close() {
     connection.close();
+  }
+
+  /** Returns the beginning of a field of an error document. */
+  private static Optional<String> field(Pattern field, String document, int maxChars) {
+    return Texts.matches(field, document)
+        .findFirst()
+        .map(found -> found.group(1) == null ? found.group(2) : found.group(1))
+        .map(text -> text.substring(0, Math.min(text.length(), maxChars)));
   }
 }

@@ -1,5 +1,6 @@
 package ninebark.gateway.client;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ProtocolException;
@@ -18,7 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.gateway.client.S3Client.RequestRefusedException;
 import ninebark.gateway.http.error.S3Exception;
@@ -32,6 +32,7 @@ import ninebark.storagenode.provider.DamagedObjectException;
 import ninebark.storagenode.provider.Provider;
 import ninebark.storagenode.provider.ProviderAccess;
 import ninebark.storagenode.provider.ReadRefusedException;
+import ninebark.storagenode.text.Texts;
 
 /** A provider that speaks S3. Each response has a limit of size and time. */
 public final class S3Provider implements Provider {
@@ -53,9 +54,7 @@ public final class S3Provider implements Provider {
 
   /** Characters that XML forbids, as references or as they are. */
   private static final Pattern FORBIDDEN_IN_XML =
-      Pattern.compile(
-          "&#x0*(?:1?\\p{XDigit}|[Ff]{3}[EFef]);|&#0*(?:[12]?[0-9]|3[01]|6553[45]);"
-              + "|[\\x00-\\x08\\x0B\\x0C\\x0E-\\x1F\\x{FFFE}\\x{FFFF}]");
+      Pattern.compile("&#(?:x0*(?:1?[0-9A-Fa-f]|[Ff]{3}[EFef])|0*(?:[12]?[0-9]|3[01]|6553[45]));");
 
   private static final int MAX_NAME_CHARACTERS = 128;
 
@@ -79,7 +78,7 @@ public final class S3Provider implements Provider {
   private static final Set<String> NO_LOCK =
       Set.of("NoSuchObjectLockConfiguration", "ObjectLockConfigurationNotFoundError");
 
-  private static final Pattern EXTREME_YEAR = Pattern.compile("(?:[+-]|[0-9]{5}).*");
+  private static final Pattern EXTREME_YEAR = Pattern.compile("[+-]|[0-9]{5}");
   private static final Instant FIRST_EXTREME_DATE = Instant.parse("+10000-01-01T00:00:00Z");
 
   /** Cheap classes charge smaller objects as if they had this size. */
@@ -356,7 +355,7 @@ public final class S3Provider implements Provider {
       if (isInvalidResponse(failure) || listsVersionsOf(name)) {
         throw new ReadRefusedException(
             "%s: the response is not valid: %s"
-                .formatted(name, Failures.describe(failure).replaceAll("\\p{Cc}", "?")));
+                .formatted(name, Texts.withoutControls(Failures.describe(failure))));
       }
       throw failure;
     }
@@ -650,10 +649,12 @@ public final class S3Provider implements Provider {
    * changed in this way skips none of them.
    */
   private static byte[] withoutForbiddenCharacters(byte[] document) {
-    return FORBIDDEN_IN_XML
-        .matcher(new String(document, StandardCharsets.UTF_8))
-        .replaceAll(" ")
-        .getBytes(StandardCharsets.UTF_8);
+    var text =
+        Texts.replace(
+            new String(document, StandardCharsets.UTF_8),
+            c -> c < ' ' ? "\t\n\r".indexOf(c) < 0 : c == 0xFFFE || c == 0xFFFF,
+            ' ');
+    return FORBIDDEN_IN_XML.matcher(text).replaceAll(" ").getBytes(StandardCharsets.UTF_8);
   }
 
   private static String parameter(String name, Optional<String> value) {
@@ -723,7 +724,7 @@ public final class S3Provider implements Provider {
    */
   private static Optional<Instant> endOfLock(String date) {
     return Optional.of(date)
-        .filter(EXTREME_YEAR.asMatchPredicate().negate())
+        .filter(text -> !EXTREME_YEAR.matcher(text).lookingAt())
         .map(Instant::parse)
         .filter(FIRST_EXTREME_DATE::isAfter);
   }

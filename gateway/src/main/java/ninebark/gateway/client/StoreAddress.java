@@ -3,6 +3,7 @@ package ninebark.gateway.client;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The address of a store, or of a bucket or folder in it, as users write it.
@@ -24,7 +25,7 @@ public record StoreAddress(URI endpoint, String bucket, String folder) {
       throw invalid(option, address);
     }
     var endpoint = URI.create(address.getScheme() + "://" + address.getRawAuthority());
-    var path = address.getPath().replaceAll("^/+|/+$", "");
+    var path = Texts.withoutTrailing('/', Texts.withoutLeading('/', address.getPath()));
     int slash = path.indexOf('/');
     return slash < 0
         ? new StoreAddress(endpoint, path, "")

@@ -1,5 +1,6 @@
 package ninebark.gateway.http;
 
+import com.google.re2j.Pattern;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -21,7 +22,7 @@ public record PathPrefixes(Optional<String> s3, Optional<String> console) {
   }
 
   private static void check(String prefix) {
-    if (!prefix.matches("(/[\\w~-][\\w.~-]*)+")) {
+    if (!Pattern.matches("(/[\\w~-][\\w.~-]*)+", prefix)) {
       throw new IllegalArgumentException(
           "found '" + prefix + "', expected a path such as /s3, without a slash at its end");
     }

@@ -1,8 +1,9 @@
 package ninebark.gateway.http;
 
+import com.google.re2j.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.Target;
 
@@ -30,7 +31,6 @@ record RequestHead(
 
   private static final int MAX_HEADERS = 200;
   private static final Pattern ABSOLUTE = Pattern.compile("(?i:https?)://([^/?#]+)");
-  private static final Pattern DEFAULT_PORT = Pattern.compile(":(?:80|443)?$");
   private static final boolean[] TOKEN = new boolean[256];
 
   static {
@@ -86,6 +86,9 @@ record RequestHead(
    */
   private static String originForm(String target, Headers headers)
       throws MalformedRequestException {
+    if (target.startsWith("/")) {
+      return target;
+    }
     var scheme = ABSOLUTE.matcher(target);
     if (!scheme.lookingAt()) {
       return target;
@@ -101,7 +104,9 @@ record RequestHead(
 
   /** Returns a host without the port that HTTP or HTTPS implies, which clients may omit. */
   private static String withoutDefaultPort(String host) {
-    return DEFAULT_PORT.matcher(host).replaceFirst("");
+    return Stream.of(":", ":80", ":443").anyMatch(host::endsWith)
+        ? host.substring(0, host.lastIndexOf(':'))
+        : host;
   }
 
   private static Headers headers(byte[] bytes, int start) throws MalformedRequestException {

@@ -1,5 +1,6 @@
 package ninebark.gateway.http;
 
+import com.google.re2j.Pattern;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
@@ -9,7 +10,6 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * Starts TLS on a new connection. A client that speaks plain HTTP is redirected to HTTPS on the

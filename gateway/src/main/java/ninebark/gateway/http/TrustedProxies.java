@@ -1,5 +1,6 @@
 package ninebark.gateway.http;
 
+import com.google.re2j.Pattern;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -8,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.IpRange;
 

@@ -24,6 +24,7 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.lifecycle.DueAction.Action;
 import ninebark.metadata.lifecycle.ExecutedAction;
+import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.wire.AddressText;
 
 /**
@@ -203,7 +204,11 @@ public record BucketLogLine(
           case GET_BUCKET_POLICY, PUT_BUCKET_POLICY, DELETE_BUCKET_POLICY -> verb + ".BUCKETPOLICY";
           case GET_BUCKET_LOGGING, PUT_BUCKET_LOGGING -> verb + ".LOGGING_STATUS";
           // GetObjectTagging is GET.OBJECT_TAGGING, and GetBucketTagging is GET.TAGGING.
-          default -> verb + "." + operation.name().replaceFirst("^[A-Z]+_(BUCKET_)?", "");
+          default ->
+              verb
+                  + "."
+                  + Texts.withoutPrefix(
+                      "BUCKET_", operation.name().substring(operation.name().indexOf('_') + 1));
         };
   }
 

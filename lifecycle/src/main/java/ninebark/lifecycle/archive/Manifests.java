@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.storagenode.DataCipher;
@@ -19,6 +18,7 @@ import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.provider.DamagedObjectException;
 import ninebark.storagenode.provider.Provider;
 import ninebark.storagenode.provider.ReadRefusedException;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Lists, reads and uploads the manifests of an archive.
@@ -42,7 +42,7 @@ public final class Manifests {
   private static final int MAX_ABANDONED = 256;
 
   /** The digests and addresses of a lineage, which readers keep in memory and print. */
-  private static final Pattern SHORT_TEXT = Pattern.compile("\\P{Cc}{0,4096}");
+  private static final int MAX_TEXT_CHARS = 4096;
 
   /** So many manifests of one time are remembered, so that their copies are passed on only once. */
   private static final int MAX_REMEMBERED = 1_000;
@@ -348,7 +348,8 @@ public final class Manifests {
   private static boolean isPlausible(Manifest.Lineage lineage) {
     return lineage.abandoned().size() <= MAX_ABANDONED
         && Stream.of(lineage.previousDigest(), lineage.folder())
-            .allMatch(SHORT_TEXT.asMatchPredicate());
+            .allMatch(
+                text -> Texts.consistsOf(text, 0, MAX_TEXT_CHARS, c -> !Character.isISOControl(c)));
   }
 
   /** Uploads all copies of a manifest. */

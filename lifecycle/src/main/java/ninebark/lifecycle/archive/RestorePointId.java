@@ -3,7 +3,7 @@ package ninebark.lifecycle.archive;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The text by which an operator names exactly one restore point: {@code TIME/DIGEST}. A time alone
@@ -13,10 +13,9 @@ import java.util.regex.Pattern;
  */
 public record RestorePointId(Instant time, String digest) {
   private static final int DIGITS = 32;
-  private static final Pattern DIGEST = Pattern.compile("[0-9a-f]{" + DIGITS + "}");
 
   public RestorePointId {
-    if (!ArchiveFormat.hasName(time) || !DIGEST.matcher(digest).matches()) {
+    if (!ArchiveFormat.hasName(time) || !Texts.isHex(digest, DIGITS)) {
       throw malformed(time + "/" + digest);
     }
   }
@@ -26,7 +25,7 @@ public record RestorePointId(Instant time, String digest) {
     return Optional.of(link.digest())
         .filter(digest -> digest.length() >= DIGITS)
         .map(digest -> digest.substring(0, DIGITS))
-        .filter(DIGEST.asMatchPredicate())
+        .filter(digest -> Texts.isHex(digest, DIGITS))
         .map(digest -> new RestorePointId(link.time(), digest));
   }
 

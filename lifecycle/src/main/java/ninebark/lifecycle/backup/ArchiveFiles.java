@@ -23,6 +23,7 @@ import ninebark.metadata.EncryptionHeaders;
 import ninebark.metadata.ObjectInfo;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.text.Texts;
 
 /** Reads the current objects of an archive as plain files, without a store. Threads: one. */
 public final class ArchiveFiles {
@@ -119,7 +120,7 @@ public final class ArchiveFiles {
       if (!path.equals(folder) && Files.isRegularFile(path)) {
         path = path.resolveSibling(path.getFileName() + "%");
       }
-      path = path.resolve(segment.matches("\\.{0,2}") ? segment + "%" : segment);
+      path = path.resolve(Texts.consistsOf(segment, 0, 2, c -> c == '.') ? segment + "%" : segment);
       if (Files.isSymbolicLink(path)) {
         throw new IOException(path + ": is a symbolic link");
       }

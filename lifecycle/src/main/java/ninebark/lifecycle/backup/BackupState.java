@@ -25,6 +25,7 @@ import ninebark.metadata.Reports;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.record.RecordCodec;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The state of the backup or of a tier's archive in the index, so that each gateway can show and
@@ -535,7 +536,7 @@ record BackupState(
           boolean isNew =
               pack.isPresent() && packs.size() < Damage.MAX_PACKS && packs.add(pack.get());
           if (before.isEmpty() || isNew) {
-            var first = before.map(Damage::first).orElse(description.replaceAll("\\p{Cc}", "?"));
+            var first = before.map(Damage::first).orElse(Texts.withoutControls(description));
             var url = plan.access().url();
             current.writeShared(DAMAGE, url, new Damage(url, first, packs));
           }

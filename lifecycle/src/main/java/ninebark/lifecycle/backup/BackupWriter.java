@@ -22,6 +22,7 @@ import ninebark.lifecycle.backup.BackupState.Role;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.provider.DamagedObjectException;
 import ninebark.storagenode.provider.Provider;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Writes the manifests of one plan, and records how far the backup has come.
@@ -72,7 +73,7 @@ final class BackupWriter {
       return new Round(plan, before, now).write();
     } catch (IOException | RuntimeException failure) {
       if (!Thread.currentThread().isInterrupted() && !(failure instanceof SupersededException)) {
-        var reason = Failures.describe(failure).replaceAll("\\p{Cc}", "?");
+        var reason = Texts.withoutControls(Failures.describe(failure));
         var failed = before.withFailure(Optional.of(reason));
         sharedState.update(
             current -> {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException.Candidate;
 import ninebark.lifecycle.archive.RestorePointId;
+import ninebark.storagenode.text.Texts;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +35,7 @@ public final class Transcript {
 
   /** Adds a line. Names are from clients, and must not control the terminal. */
   public synchronized void note(String line) {
-    lines.add(line.replaceAll("\\p{Cc}", "?"));
+    lines.add(Texts.withoutControls(line));
   }
 
   public synchronized void problem(String line) {

@@ -1,12 +1,12 @@
 package ninebark.lifecycle.tier;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.AuthenticVersions;
 import ninebark.storagenode.DataCipher;

@@ -1,5 +1,6 @@
 package ninebark.lifecycle.tier;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -9,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.TierOptions;
@@ -70,7 +70,7 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
             .allMatch(name -> NAME.matcher(name).matches() && !OFFLINE_CLASSES.contains(name)),
         "storage class at the provider: expected one that is read without a restore, such as GLACIER_IR");
     require(
-        settings.price().stream().allMatch(PRICE.asMatchPredicate()),
+        settings.price().stream().allMatch(PRICE::matches),
         "price: expected a number, such as 6.5");
     require(
         settings.minimumAgeSeconds().stream()

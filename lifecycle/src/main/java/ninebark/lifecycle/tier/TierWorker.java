@@ -25,6 +25,7 @@ import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.text.Texts;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -172,9 +173,7 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
       } catch (IOException | RuntimeException failure) {
         if (!Thread.currentThread().isInterrupted()) {
           TierStatus.saveFailure(
-              tiers,
-              folder.tier,
-              Optional.of(Failures.describe(failure).replaceAll("\\p{Cc}", "?")));
+              tiers, folder.tier, Optional.of(Texts.withoutControls(Failures.describe(failure))));
         }
         throw failure;
       }

@@ -1,12 +1,12 @@
 package ninebark.metadata.folder;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.storagenode.BlockChecksums;
 import ninebark.storagenode.file.Folders;

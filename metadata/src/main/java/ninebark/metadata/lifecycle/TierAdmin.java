@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The remote tiers, as operators change them. An {@link IOException} has a sentence for the
@@ -31,7 +32,7 @@ public interface TierAdmin {
       Optional<String> price,
       Optional<Boolean> takesLocked) {
     public Settings {
-      url = url.replaceAll("/+$", "");
+      url = Texts.withoutTrailing('/', url);
     }
 
     public static Settings of(String name, String url, String accessKeyId, String secret) {

@@ -1,5 +1,6 @@
 package ninebark.metadata.mirror;
 
+import com.google.re2j.Pattern;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -16,7 +17,6 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Pattern;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.rocks.TableFiles;

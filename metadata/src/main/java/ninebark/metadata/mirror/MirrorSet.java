@@ -1,11 +1,11 @@
 package ninebark.metadata.mirror;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import ninebark.metadata.folder.ChecksummedText;
 import ninebark.storagenode.DiskId;

@@ -1,5 +1,6 @@
 package ninebark.metadata.raft;
 
+import com.google.re2j.Pattern;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.Gauge;
@@ -109,7 +110,10 @@ public final class IndexMetrics {
   }
 
   private static String name(Class<?> type) {
-    return type.getSimpleName().replaceAll("(?<=[a-z])(?=[A-Z])", "_").toLowerCase(Locale.ROOT);
+    return Pattern.compile("([a-z])([A-Z])")
+        .matcher(type.getSimpleName())
+        .replaceAll("$1_$2")
+        .toLowerCase(Locale.ROOT);
   }
 
   public void packed(int count, int bytes) {

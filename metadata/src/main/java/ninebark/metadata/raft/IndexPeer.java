@@ -1,6 +1,6 @@
 package ninebark.metadata.raft;
 
-import java.util.regex.Pattern;
+import com.google.re2j.Pattern;
 
 /**
  * Id and address of one index replica. An id is used only once: a replica that lost its folder gets

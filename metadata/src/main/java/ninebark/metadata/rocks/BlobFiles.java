@@ -1,9 +1,10 @@
 package ninebark.metadata.rocks;
 
+import com.google.re2j.Pattern;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import ninebark.metadata.rows.Family;
+import ninebark.storagenode.text.Texts;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompactRangeOptions;
@@ -96,9 +97,7 @@ final class BlobFiles {
     long current = property("current-super-version-number");
     if (current != version) {
       oldestFirst =
-          DESCRIPTION
-              .matcher(db.getProperty(contents, "rocksdb.sstables"))
-              .results()
+          Texts.matches(DESCRIPTION, db.getProperty(contents, "rocksdb.sstables"))
               .map(
                   file ->
                       new BlobFile(

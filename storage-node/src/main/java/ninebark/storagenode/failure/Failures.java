@@ -1,5 +1,6 @@
 package ninebark.storagenode.failure;
 
+import com.google.re2j.Pattern;
 import java.io.EOFException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -17,8 +18,8 @@ import java.nio.file.NotDirectoryException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import ninebark.storagenode.text.Texts;
 
 /** Describes failures to users: in the status, the console, responses and commands' output. */
 public final class Failures {
@@ -26,8 +27,7 @@ public final class Failures {
 
   /** Wrappers and libraries quote their causes so: {@code java.io.IOException: reason}. */
   private static final Pattern CLASS_NAME =
-      Pattern.compile(
-          "(?<![\\w.$/])(?:[a-z]\\w*+\\.){2,12}+[A-Z][\\w$]*(?:Exception|Error)\\b(?:: )?");
+      Pattern.compile("(?:[a-z]\\w*\\.){2,12}[A-Z][\\w$]*(?:Exception|Error)\\b(?:: )?");
 
   private Failures() {}
 
@@ -43,7 +43,7 @@ public final class Failures {
     if (failure.getCause() != null && message.equals(failure.getCause().toString())) {
       return Optional.empty();
     }
-    var text = CLASS_NAME.matcher(message).replaceAll("");
+    var text = withoutClassNames(message);
     var reason =
         switch (failure) {
           // The JDK's messages of these are only a name, or quote Java code.
@@ -84,5 +84,20 @@ public final class Failures {
       case RuntimeException _ when failure.getCause() == null -> "internal error";
       default -> "";
     };
+  }
+
+  /** Keeps a name that continues a word or a path, because that is no class. */
+  private static String withoutClassNames(String message) {
+    if (!message.contains("Exception") && !message.contains("Error")) {
+      return message;
+    }
+    var text = new StringBuilder();
+    int end = 0;
+    for (var name = CLASS_NAME.matcher(message); name.find(); end = name.end()) {
+      boolean isKept =
+          name.start() > 0 && Texts.isAlphanumericOr("_.$/", message.charAt(name.start() - 1));
+      text.append(message, end, isKept ? name.end() : name.start());
+    }
+    return text.append(message, end, message.length()).toString();
   }
 }

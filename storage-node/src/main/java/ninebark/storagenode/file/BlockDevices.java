@@ -1,12 +1,12 @@
 package ninebark.storagenode.file;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.storagenode.file.Hardware.Basis;
 
@@ -59,7 +59,7 @@ record BlockDevices(Path system, Function<Path, Optional<Hardware>> ofFile) {
         PHYSICAL_NAME.matcher(name).matches()
             && Stream.of("device/vendor", "device/model")
                 .flatMap(file -> text(device.resolve(file)).stream())
-                .noneMatch(VIRTUAL_MODEL.asPredicate());
+                .noneMatch(model -> VIRTUAL_MODEL.matcher(model).find());
     return Hardware.of(
         text(device.resolve("serial"))
             .or(() -> text(device.resolve("device/serial")))

@@ -1,5 +1,6 @@
 package ninebark.storagenode.file;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -7,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Finds the drive of a folder from {@code /proc}, {@code /sys} and udev's database (proc(5),
@@ -74,13 +75,8 @@ public final class Drives {
     }
 
     private static String text(String escaped) {
-      return ESCAPED
-          .matcher(escaped)
-          .replaceAll(
-              match -> {
-                char character = (char) Integer.parseInt(match.group(1), 8);
-                return character == '\\' ? "\\\\" : String.valueOf(character);
-              });
+      return Texts.replace(
+          escaped, ESCAPED, octal -> Character.toString(Integer.parseInt(octal.substring(1), 8)));
     }
   }
 

@@ -1,11 +1,11 @@
 package ninebark.storagenode.file;
 
+import com.google.re2j.Pattern;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -84,8 +84,8 @@ public record Hardware(List<String> names, Basis basis, boolean isMirror) {
     var declared = new ArrayList<String>();
     boolean mirror = false;
     for (var line : lines.stream().map(String::strip).toList()) {
-      if (line.matches("name +[\\w.-]{1,64}")) {
-        declared.add(line.replaceFirst(" +", ":"));
+      if (Pattern.matches("name +[\\w.-]{1,64}", line)) {
+        declared.add(Pattern.compile(" +").matcher(line).replaceFirst(":"));
       } else if (line.equals("mirror")) {
         mirror = true;
       } else if (!line.isEmpty() && !line.startsWith("#")) {

@@ -1,7 +1,7 @@
 package ninebark.storagenode.file;
 
+import com.google.re2j.Pattern;
 import java.nio.file.Path;
-import java.util.regex.Pattern;
 
 /**
  * Recognizes the files and folders that file systems, NAS systems, desktops, Git and Java put into

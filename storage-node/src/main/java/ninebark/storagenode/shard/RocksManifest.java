@@ -1,5 +1,6 @@
 package ninebark.storagenode.shard;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -38,7 +39,7 @@ public final class RocksManifest {
       return false;
     }
     var name = new String(Files.readAllBytes(current), StandardCharsets.ISO_8859_1).strip();
-    if (!name.matches("MANIFEST-[0-9]+") || Files.notExists(folder.resolve(name))) {
+    if (!Pattern.matches("MANIFEST-[0-9]+", name) || Files.notExists(folder.resolve(name))) {
       return false;
     }
     try (var in = Files.newInputStream(folder.resolve(name))) {

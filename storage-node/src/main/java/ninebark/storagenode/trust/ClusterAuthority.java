@@ -1,5 +1,6 @@
 package ninebark.storagenode.trust;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.FileAlreadyExistsException;
@@ -207,7 +208,7 @@ public final class ClusterAuthority {
   }
 
   private static GeneralName hostName(String host) {
-    boolean address = host.indexOf(':') >= 0 || host.matches("[0-9.]+");
+    boolean address = host.indexOf(':') >= 0 || Pattern.matches("[0-9.]+", host);
     return new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host);
   }
 

@@ -1,5 +1,6 @@
 package ninebark.storagenode.trust;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -8,7 +9,6 @@ import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
 import java.util.HexFormat;
-import java.util.regex.Pattern;
 import ninebark.storagenode.failure.Failures;
 
 /**

@@ -6,10 +6,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The limits on what another machine may send about itself: sizes, lengths and rates.
@@ -37,8 +37,6 @@ public final class PeerLimits {
 
   /** A pool of drives has the serial numbers of all of them. */
   private static final int MAX_SERIAL_CHARS = 2048;
-
-  private static final Pattern CONTROL_CHARACTER = Pattern.compile("\\p{Cc}");
 
   private PeerLimits() {}
 
@@ -114,7 +112,7 @@ public final class PeerLimits {
 
   private static String text(String claimed, int maxChars) {
     var beginning = claimed.substring(0, Math.min(claimed.length(), maxChars));
-    return CONTROL_CHARACTER.matcher(beginning).replaceAll("?");
+    return Texts.withoutControls(beginning);
   }
 
   /**

@@ -1,8 +1,8 @@
 package ninebark.storagenode.units;
 
+import com.google.re2j.Pattern;
 import java.math.BigDecimal;
 import java.util.Locale;
-import java.util.regex.Pattern;
 
 /**
  * A number of bytes, written {@code 4096}, {@code 4KiB}, {@code 1.5 MiB} or {@code 64 MB} in

@@ -1,8 +1,8 @@
 package ninebark.storagenode.units;
 
+import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.regex.Pattern;
 
 /**
  * Durations as text, in configuration files and on the command line: {@code 500ms}, {@code 30 s},

@@ -1,5 +1,6 @@
 package ninebark.storagenode.wire;
 
+import com.google.re2j.Pattern;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -274,7 +275,7 @@ public final class WireServer implements AutoCloseable {
     refused.increment();
     var text = Failures.describe(reason);
     // Each connection comes from another port.
-    if (isNewRefusal(peer.replaceFirst(":[0-9]+$", "") + text)) {
+    if (isNewRefusal(Pattern.compile(":[0-9]+$").matcher(peer).replaceFirst("") + text)) {
       LOG.warn("refused {}: {}", peer, text);
     }
   }

@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.alerts;
 
+import com.google.re2j.Pattern;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -47,7 +48,7 @@ record Alert(
    * fail, which would be wrong by then.
    */
   static String headline(Finding finding) {
-    return textOf(finding).replaceFirst("; [^;]* may fail[^;]*", "");
+    return Pattern.compile("; [^;]* may fail[^;]*").matcher(textOf(finding)).replaceFirst("");
   }
 
   private static String textOf(Finding finding) {
@@ -70,7 +71,7 @@ record Alert(
 
   /** Makes a text from another machine fit into a header or a table. */
   static String line(String text, int maxLength) {
-    var line = text.replaceAll("\\p{Cntrl}+", " ").strip();
+    var line = Pattern.compile("[[:cntrl:]]+").matcher(text).replaceAll(" ").strip();
     return line.length() > maxLength ? line.substring(0, maxLength) + "..." : line;
   }
 }

@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.alerts;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -98,7 +99,7 @@ public record AlertEndpoints(Alerter alerter, Index index, SecretBox box) {
       return Response.error(
           409, "receiver " + name + ": is named in the configuration file, so change it there");
     }
-    if (!name.matches("[\\w.-]{1,64}")) {
+    if (!Pattern.matches("[\\w.-]{1,64}", name)) {
       return Response.error(400, "expected a name of letters, digits and the characters . _ -");
     }
     Optional<ReceiverConfig> former;

@@ -1,9 +1,10 @@
 package ninebark.deploy.admin.alerts;
 
+import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import ninebark.deploy.admin.status.Finding;
 import ninebark.deploy.admin.status.FindingText;
 
@@ -43,11 +44,10 @@ enum AlertRule {
 
   /** Matches the beginning of an amount, a date or a detail, but not the id or name of a part. */
   private static final Pattern FIGURE_OR_DETAIL =
-      Pattern.compile(
-          "(?<!disk|partition|bucket|account)(^| )(\\d[\\d.,]*( |$)|\\d{4}-\\d\\d-)|[:;] | \\(");
+      Pattern.compile("(^| )(\\d[\\d.,]*( |$)|\\d{4}-\\d\\d-)|[:;] | \\(");
 
   /** Matches the device in the name of a disk, which can change with a reboot. */
-  private static final Pattern DEVICE = Pattern.compile(" \\(/dev/[^,)]*\\)|(?<=\\()/dev/[^,)]*, ");
+  private static final Pattern DEVICE = Pattern.compile(" \\(/dev/[^,)]*\\)|(\\()/dev/[^,)]*, ");
 
   /** The time for which a finding must have lasted before it is sent. */
   final Duration delay;
@@ -143,11 +143,11 @@ enum AlertRule {
   static Set<String> marks(Finding finding) {
     var marks = new HashSet<>(Set.of(topic(finding)));
     if (of(finding) == DRIVE || of(finding) == MACHINE) {
-      marks.add("part " + DEVICE.matcher(finding.subject()).replaceFirst(""));
+      marks.add("part " + DEVICE.matcher(finding.subject()).replaceFirst("$1"));
     } else if (FindingText.valueOf(finding.kind()) == FindingText.INDEX_FULL) {
       marks.add(FULL_INDEX);
     } else if (of(finding) != CONSEQUENCE) {
-      marks.add(PROBLEM + finding.kind() + " " + FIGURE_OR_DETAIL.split(finding.what(), 2)[0]);
+      marks.add(PROBLEM + finding.kind() + " " + beforeFigureOrDetail(finding.what()));
     }
     if (finding.level() == Finding.Level.CRITICAL) {
       marks.add(CRITICAL);
@@ -180,7 +180,23 @@ enum AlertRule {
           default -> !topic(finding).equals(FAULTS);
         };
     return mayQuoteError
-        ? finding.what().replaceFirst("(?s)(, the last one because)?: .*", "")
+        ? Pattern.compile("(?s)(, the last one because)?: .*")
+            .matcher(finding.what())
+            .replaceFirst("")
         : finding.what();
+  }
+
+  private static String beforeFigureOrDetail(String what) {
+    var found = FIGURE_OR_DETAIL.matcher(what);
+    for (int from = 0; found.find(from); from = found.start() + 1) {
+      var before = what.substring(0, found.start());
+      boolean isId =
+          found.group(2) != null
+              && Stream.of("disk", "partition", "bucket", "account").anyMatch(before::endsWith);
+      if (!isId) {
+        return before;
+      }
+    }
+    return what;
   }
 }

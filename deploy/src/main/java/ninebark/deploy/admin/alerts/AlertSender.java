@@ -2,6 +2,7 @@ package ninebark.deploy.admin.alerts;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -74,7 +75,7 @@ final class AlertSender {
 
   private static Ntfy forNtfy(ReceiverConfig to, Alert alert) {
     return new Ntfy(
-        to.uri().getPath().replaceFirst(".*/", ""),
+        Pattern.compile(".*/").matcher(to.uri().getPath()).replaceFirst(""),
         alert.title(),
         alert.text().substring(0, Math.min(alert.text().length(), MAX_NTFY_LENGTH)),
         switch (alert.level()) {

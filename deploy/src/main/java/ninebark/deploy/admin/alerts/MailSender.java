@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.alerts;
 
+import com.google.re2j.Pattern;
 import jakarta.mail.Authenticator;
 import jakarta.mail.Message;
 import jakarta.mail.MessagingException;
@@ -85,7 +86,7 @@ final class MailSender {
   private static String sender(ReceiverConfig to) {
     return to.from()
         .or(() -> to.user().filter(user -> user.contains("@")))
-        .orElse(to.to().orElseThrow().replaceFirst(",.*", ""));
+        .orElse(Pattern.compile(",.*").matcher(to.to().orElseThrow()).replaceFirst(""));
   }
 
   private static MimeMessage message(Session session, ReceiverConfig to, Alert alert)
@@ -98,7 +99,9 @@ final class MailSender {
     message.setText(alert.text() + "\n", "UTF-8");
     message.setHeader("Auto-Submitted", "auto-generated");
     message.saveChanges();
-    message.setHeader("Message-ID", "<" + alert.id() + sender(to).replaceFirst(".*@", "@") + ">");
+    message.setHeader(
+        "Message-ID",
+        "<" + alert.id() + Pattern.compile(".*@").matcher(sender(to)).replaceFirst("@") + ">");
     return message;
   }
 

@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.backup;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -10,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.deploy.setup.text.PastMoment;

@@ -17,6 +17,7 @@ import ninebark.lifecycle.archive.RestorePointSearch;
 import ninebark.lifecycle.backup.ArchiveFiles;
 import ninebark.lifecycle.backup.RestoreScope;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.text.Texts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -159,6 +160,6 @@ public final class OfflineCommand extends CommandGroup {
 
   /** Keys are from clients, and must not control the terminal. */
   private static String printable(String text) {
-    return text.replaceAll("\\p{Cc}", "?");
+    return Texts.withoutControls(text);
   }
 }

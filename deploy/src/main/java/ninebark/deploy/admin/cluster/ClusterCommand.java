@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.cluster;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -237,6 +238,6 @@ public final class ClusterCommand extends CommandGroup {
   }
 
   private static String numbered(String prefix, String name) {
-    return name.matches("\\d+") ? prefix + name : name;
+    return Pattern.matches("\\d+", name) ? prefix + name : name;
   }
 }

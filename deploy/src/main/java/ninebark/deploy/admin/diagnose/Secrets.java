@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.diagnose;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,7 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -65,7 +66,7 @@ final class Secrets {
   private static void addLine(String line, Set<String> values) {
     int separator = line.indexOf('=');
     if (separator < 0) {
-      KEY.matcher(line).results().forEach(key -> values.add(key.group()));
+      Texts.matches(KEY, line).forEach(key -> values.add(key.group()));
     } else if (NAME.matcher(line.substring(0, separator)).matches()) {
       values.add(line.substring(separator + 1).strip());
     }

@@ -1,9 +1,9 @@
 package ninebark.deploy.admin.diagnose;
 
+import com.google.re2j.Pattern;
 import java.net.URL;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 

@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.disk;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -78,7 +79,7 @@ public final class CodeEndpoints {
 
   private Response respond(Request request, boolean applies) throws IOException {
     var parity = request.parameter(PARITY);
-    if (!parity.orElse(BY_GOAL).matches(BY_GOAL + "|[1-8]")) {
+    if (!Pattern.matches(BY_GOAL + "|[1-8]", parity.orElse(BY_GOAL))) {
       return Response.error(400, "--parity: expected a number from 1 to 8, or " + BY_GOAL);
     }
     if (applies && !planning.index().upgrade().isFinished()) {

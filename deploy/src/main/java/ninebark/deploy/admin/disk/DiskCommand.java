@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.disk;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -95,8 +96,10 @@ public final class DiskCommand implements Callable<Integer> {
       }
     }
     var drives =
-        AdminJson.write(new Addition.Request(folders.stream().map(Drives::of).toList()))
-            .replaceAll("\n *", "");
+        Pattern.compile("\n *")
+            .matcher(
+                AdminJson.write(new Addition.Request(folders.stream().map(Drives::of).toList())))
+            .replaceAll("");
     return server.print(
         to ->
             to.query(

@@ -1,6 +1,7 @@
 package ninebark.deploy.admin.disk;
 
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.text.Texts;
 
 /** The names by which operators select a disk: the beginning of its id, or its folder. */
 final class DiskName {
@@ -12,6 +13,6 @@ final class DiskName {
       return !name.isEmpty() && id.startsWith(name);
     }
     // Shells complete the name of a folder with a slash.
-    return name.replaceFirst("(?<=.)/+$", "").equals(drive.folder());
+    return ("/" + Texts.withoutTrailing('/', name.substring(1))).equals(drive.folder());
   }
 }

@@ -1,11 +1,11 @@
 package ninebark.deploy.admin.durability;
 
+import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.regex.Pattern;
 import ninebark.bench.units.ByteSizeConverter;
 import ninebark.bench.units.TimeSpanConverter;
 import ninebark.erasure.durability.Acknowledgement;
@@ -334,10 +334,10 @@ final class AssumptionOptions {
 
   /** Reads the value of {@code --azs}. */
   static AzLayout layout(Redundancy redundancy, String text) {
-    if (text.strip().matches("[1-9]\\d{0,2}")) {
+    if (Pattern.matches("[1-9]\\d{0,2}", text.strip())) {
       return AzLayout.even(redundancy, Integer.parseInt(text.strip()));
     }
-    if (!text.strip().matches("\\d{1,3}(/\\d{1,3})+")) {
+    if (!Pattern.matches("\\d{1,3}(/\\d{1,3})+", text.strip())) {
       throw new IllegalArgumentException(
           "expected --azs as shards per AZ (2/2/2/2) or a number of AZs (4), found '" + text + "'");
     }

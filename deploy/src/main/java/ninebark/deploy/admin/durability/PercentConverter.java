@@ -1,6 +1,6 @@
 package ninebark.deploy.admin.durability;
 
-import java.util.regex.Pattern;
+import com.google.re2j.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 

@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.explain;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -60,7 +61,7 @@ public final class ExplainEndpoints {
       return Response.error(404, "there is no such version");
     }
     var stripes = request.parameter(STRIPES);
-    if (stripes.filter(text -> !text.matches("[1-9][0-9]{0,8}")).isPresent()) {
+    if (stripes.filter(text -> !Pattern.matches("[1-9][0-9]{0,8}", text)).isPresent()) {
       return Response.error(
           400, "%s: found '%s', expected a positive number".formatted(STRIPES, stripes.get()));
     }

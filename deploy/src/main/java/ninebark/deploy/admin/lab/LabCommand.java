@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.lab;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -221,7 +222,7 @@ public final class LabCommand extends CommandGroup {
 
   private List<String> azs(List<String> numbers) {
     for (var number : numbers) {
-      if (!number.matches("(az-)?[1-" + LabStore.AZS + "]")) {
+      if (!Pattern.matches("(az-)?[1-" + LabStore.AZS + "]", number)) {
         throw invalid("AZ: found '%s', expected 1 to %d".formatted(number, LabStore.AZS));
       }
     }

@@ -3,6 +3,7 @@ package ninebark.deploy.admin.recover;
 import java.util.List;
 import java.util.Optional;
 import ninebark.metadata.RestoreHold;
+import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -45,8 +46,7 @@ record HoldView(
             : "\nThis happens when it resumes:");
     // The names of rules are from clients, and must not control the terminal.
     effects.forEach(
-        effect ->
-            text.append("\n  " + effect.subject + ": " + effect.text.replaceAll("\\p{Cc}", "?")));
+        effect -> text.append("\n  " + effect.subject + ": " + Texts.withoutControls(effect.text)));
     return text.toString();
   }
 }

@@ -31,6 +31,7 @@ import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.shard.RocksMemory;
+import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -60,7 +61,7 @@ public final class LostWritesReport {
     this.index = index;
     this.target = target;
     // Keys are from clients, and must not control the terminal.
-    this.out = line -> out.accept(line.replaceAll("\\p{Cc}", "?"));
+    this.out = line -> out.accept(Texts.withoutControls(line));
   }
 
   /** Returns false if a replica could not be read, or an object could not be saved. */

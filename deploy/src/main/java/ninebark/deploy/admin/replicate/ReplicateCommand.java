@@ -22,6 +22,7 @@ import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.ChangeFeed;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -273,7 +274,7 @@ public final class ReplicateCommand extends CommandGroup {
                     each.target().replace(ChangeFeed.REPLICATION + ":", ""),
                     each.reason());
         // Keys are from clients, and must not control the terminal.
-        report(line.replaceAll("\\p{Cc}", "?"));
+        report(Texts.withoutControls(line));
       }
       count += page.versions().size();
       page.next().ifPresent(key -> parameters.put(ReplicateEndpoints.AFTER, key));

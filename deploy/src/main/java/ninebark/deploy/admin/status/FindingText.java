@@ -1,10 +1,11 @@
 package ninebark.deploy.admin.status;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import ninebark.deploy.admin.status.Finding.Level;
 import ninebark.storagenode.DiskFault;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The texts of all findings: what was found, and the next step. Words in braces are examples of
@@ -537,8 +538,8 @@ public enum FindingText {
    * then those of the remedy.
    */
   public Finding with(Object... values) {
-    long holes = HOLE.matcher(what).results().count();
-    if (values.length != holes + HOLE.matcher(remedy).results().count()) {
+    long holes = Texts.matches(HOLE, what).count();
+    if (values.length != holes + Texts.matches(HOLE, remedy).count()) {
       throw new IllegalArgumentException(this + ": found " + values.length + " values");
     }
     return new Finding(

@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.user;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -12,13 +13,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.deploy.admin.client.GatewayClient;
 import ninebark.deploy.admin.client.GatewayOptions;
 import ninebark.deploy.setup.text.Table;
 import ninebark.gateway.http.xml.XmlElement;
+import ninebark.storagenode.text.Texts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -236,8 +237,7 @@ public final class UserCommand extends CommandGroup {
         client
             .iam("GetUserPolicy", Map.of("UserName", name, "PolicyName", END_POLICY))
             .required("PolicyDocument");
-    return END.matcher(URLDecoder.decode(document, StandardCharsets.UTF_8))
-        .results()
+    return Texts.matches(END, URLDecoder.decode(document, StandardCharsets.UTF_8))
         .map(found -> found.group(1))
         .findFirst();
   }

@@ -1,6 +1,7 @@
 package ninebark.deploy.setup.config;
 
 import java.util.List;
+import ninebark.storagenode.text.Texts;
 
 /** An account beside the root account. The canonical id has 64 hex digits. */
 public record AccountConfig(String id, String displayName, List<KeyConfig> keys) {
@@ -21,7 +22,7 @@ public record AccountConfig(String id, String displayName, List<KeyConfig> keys)
   }
 
   public AccountConfig {
-    if (!id.matches("[0-9a-f]{64}")) {
+    if (!Texts.isHex(id, 64)) {
       throw new IllegalArgumentException("id: found '" + id + "', expected 64 hex digits");
     }
     keys = List.copyOf(keys);

@@ -1,5 +1,6 @@
 package ninebark.deploy.setup.config;
 
+import com.google.re2j.Pattern;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -304,7 +305,10 @@ final class ConfigReader {
     if (name.equals(name.toUpperCase(Locale.ROOT))) {
       return name.replace('_', '-').toLowerCase(Locale.ROOT);
     }
-    return name.replaceAll("([a-z0-9])([A-Z])", "$1-$2").toLowerCase(Locale.ROOT);
+    return Pattern.compile("([a-z0-9])([A-Z])")
+        .matcher(name)
+        .replaceAll("$1-$2")
+        .toLowerCase(Locale.ROOT);
   }
 
   /** Returns the keys that the file may have for a record. */
@@ -321,7 +325,7 @@ final class ConfigReader {
 
   private static String join(String path, String key) {
     // Without a space after its colon, a key includes its value, which may be secret.
-    var shown = key.replaceFirst("(?s)([:= ]).+", "$1...");
+    var shown = Pattern.compile("(?s)([:= ]).+").matcher(key).replaceFirst("$1...");
     return path.isEmpty() ? shown : path + "." + shown;
   }
 

@@ -1,5 +1,6 @@
 package ninebark.deploy.setup.config;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,7 @@ public final class Declarations {
   public static NinebarkConfig complete(NinebarkConfig config, Map<String, String> environment)
       throws ConfigException {
     var buckets = JsonNodeFactory.instance.objectNode();
-    for (var name : environment.getOrDefault(BUCKETS, "").split("[,\\s]+", -1)) {
+    for (var name : Pattern.compile("[,\\s]+").split(environment.getOrDefault(BUCKETS, ""), -1)) {
       if (!name.isEmpty()) {
         buckets.withObjectProperty("buckets").putObject(name);
       }

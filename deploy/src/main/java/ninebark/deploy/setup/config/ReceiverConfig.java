@@ -1,11 +1,11 @@
 package ninebark.deploy.setup.config;
 
+import com.google.re2j.Pattern;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * A receiver of alerts.
@@ -73,16 +73,20 @@ public record ReceiverConfig(
     } else {
       require(command.isEmpty(), "command: has no effect for the kind " + kind);
       require(
-          url.filter(kind.url.asMatchPredicate())
-              .filter(text -> HttpAddress.isValid(text.replaceFirst("^[^:]+", "http")))
+          url.filter(kind.url::matches)
+              .filter(
+                  text ->
+                      HttpAddress.isValid(
+                          Pattern.compile("^[^:]+").matcher(text).replaceFirst("http")))
               .isPresent(),
           "url: expected " + kind.example);
     }
     if (kind == Kind.MAIL) {
       require(
-          to.orElse("").matches(MAILBOX + "(, *" + MAILBOX + ")*"),
+          Pattern.matches(MAILBOX + "(, *" + MAILBOX + ")*", to.orElse("")),
           "to: expected mail addresses, separated by commas");
-      require(from.isEmpty() || from.get().matches(MAILBOX), "from: expected a mail address");
+      require(
+          from.isEmpty() || Pattern.matches(MAILBOX, from.get()), "from: expected a mail address");
       require(user.isPresent() == secret.isPresent(), "expected both user and secret, or neither");
       require(
           secret.isEmpty() || !url.orElseThrow().startsWith(PLAIN_MAIL),

@@ -1,5 +1,6 @@
 package ninebark.deploy.setup.credentials;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
@@ -108,7 +109,7 @@ public record RootCredentials(String accessKey, String secretKey, Source source)
 
   private static void check(String access, String secret, String source) throws IOException {
     // MinIO accepts nearly any name. The excepted characters separate the parts of a signature.
-    if (!access.matches("[!-~&&[^/,:=]]{3,128}")) {
+    if (!Pattern.matches("[^\\x00- /,:=\\x7F-\\x{10FFFF}]{3,128}", access)) {
       throw new IOException(
           "access key in %s: expected 3 to 128 ASCII characters, without spaces or any of /,:="
               .formatted(source));

@@ -1,5 +1,6 @@
 package ninebark.deploy.setup.credentials;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -10,7 +11,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.client.KeyService;
@@ -247,7 +247,7 @@ public record RootKey(Map<String, String> environment, Path file, Optional<KeySe
   }
 
   private static List<RootKeys.Version> parse(String text, String source) throws IOException {
-    var versions = Arrays.asList(text.strip().split("[\\s,]+"));
+    var versions = Arrays.asList(Pattern.compile("[\\s,]+").split(text.strip()));
     if (!versions.stream().allMatch(version -> VERSION.matcher(version).matches())) {
       throw new IOException(source + ": expected a root key of 64 hexadecimal digits");
     }

@@ -1,12 +1,12 @@
 package ninebark.deploy.setup.minio;
 
+import com.google.re2j.Pattern;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import ninebark.storagenode.failure.ConfigException;
 
 /**

@@ -1,5 +1,6 @@
 package ninebark.deploy.setup.minio;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.config.ConfigFile;
@@ -22,6 +22,7 @@ import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.gateway.protocol.request.HostName;
 import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The variables with which MinIO is configured, translated for one start of the server. No message
@@ -137,7 +138,7 @@ public record MinioVariables(
           parity("REDUCED_REDUNDANCY", "MINIO_STORAGE_CLASS_RRS"),
           sets(
               "classes.STANDARD.compression",
-              text -> text.matches("(?i)" + ON) ? "zstd" : null,
+              text -> Pattern.matches("(?i)" + ON, text) ? "zstd" : null,
               "MINIO_COMPRESSION_ENABLE",
               "MINIO_COMPRESS"),
           sets(
@@ -251,7 +252,9 @@ public record MinioVariables(
   }
 
   private static List<String> list(String text) {
-    return Stream.of(text.split("[,;\\s]+")).filter(item -> !item.isEmpty()).toList();
+    return Stream.of(Pattern.compile("[,;\\s]+").split(text))
+        .filter(item -> !item.isEmpty())
+        .toList();
   }
 
   /** Returns an address as the configuration expects it. */
@@ -263,7 +266,10 @@ public record MinioVariables(
    * Returns the row of a variable whose value, such as {@code EC:2}, is a number of parity shards.
    */
   private static Row parity(String storageClass, String name) {
-    return sets("durability.parity." + storageClass, text -> text.replaceFirst("^EC:", ""), name);
+    return sets(
+        "durability.parity." + storageClass,
+        text -> Pattern.compile("^EC:").matcher(text).replaceFirst(""),
+        name);
   }
 
   /**
@@ -326,7 +332,9 @@ public record MinioVariables(
   }
 
   private static List<String> words(String text) {
-    return text == null || text.isBlank() ? List.of() : List.of(text.strip().split("\\s+"));
+    return text == null || text.isBlank()
+        ? List.of()
+        : List.of(Pattern.compile("\\s+").split(text.strip()));
   }
 
   private static Effect effect(String name, String value) {
@@ -346,8 +354,8 @@ public record MinioVariables(
    */
   private static boolean isSwitchedOff(String name, Map<String, String> all) {
     return all.entrySet().stream()
-        .filter(other -> other.getValue().strip().matches("(?i)" + OFF))
-        .map(other -> other.getKey().split("_ENABLE", 2))
+        .filter(other -> Pattern.matches("(?i)" + OFF, other.getValue().strip()))
+        .map(other -> Pattern.compile("_ENABLE").split(other.getKey(), 2))
         .anyMatch(
             parts ->
                 parts.length == 2
@@ -359,7 +367,9 @@ public record MinioVariables(
 
   /** Returns a text of the table without its Markdown. */
   private static String plain(String text) {
-    return text.replace("`", "").replaceAll("\\[[^]]*]\\(\\.\\./([^)]*)\\)", "deploy/docs/$1");
+    return Pattern.compile("\\[[^]]*]\\(\\.\\./([^)]*)\\)")
+        .matcher(text.replace("`", ""))
+        .replaceAll("deploy/docs/$1");
   }
 
   /** Declares the buckets of Bitnami's variable, such as {@code logs,media:public}. */
@@ -370,7 +380,7 @@ public record MinioVariables(
       var policy = parts.length == 2 ? parts[1] : "none";
       boolean isReadable = policy.equals("public") || policy.equals("download");
       buckets.put(parts[0], isReadable ? Map.of("public-read", true) : Map.of());
-      if (!policy.matches("none|private|download")) {
+      if (!Pattern.matches("none|private|download", policy)) {
         warnings.add(
             ("%s: clients without keys can %s the bucket %s. To give them more rights, run: mc"
                     + " anonymous set %s")
@@ -388,7 +398,7 @@ public record MinioVariables(
     var destinations = new TreeMap<String, Object>();
     all.forEach(
         (name, value) -> {
-          if (name.startsWith(WEBHOOK + "ENABLE") && value.strip().matches("(?i)" + ON)) {
+          if (name.startsWith(WEBHOOK + "ENABLE") && Pattern.matches("(?i)" + ON, value.strip())) {
             var suffix = name.substring((WEBHOOK + "ENABLE").length());
             var url = all.getOrDefault(WEBHOOK + "ENDPOINT" + suffix, "").strip();
             var token = all.getOrDefault(WEBHOOK + "AUTH_TOKEN" + suffix, "").strip();
@@ -400,7 +410,7 @@ public record MinioVariables(
                         "url",
                         url,
                         "secret",
-                        token.replaceFirst("^Bearer ", ""),
+                        Texts.withoutPrefix("Bearer ", token),
                         "properties",
                         Map.of("authorization", "bearer")));
           }
@@ -416,7 +426,7 @@ public record MinioVariables(
     if (text.isEmpty() || !all.getOrDefault(RootKey.VARIABLE, "").isEmpty()) {
       return;
     }
-    if (!text.matches("[^:]*:[A-Za-z0-9+/]{43}=?")) {
+    if (!Pattern.matches("[^:]*:[A-Za-z0-9+/]{43}=?", text)) {
       throw new ConfigException(
           SOURCE, List.of(KMS_KEY + ": expected a name, a colon, and 32 bytes in base64"));
     }
@@ -444,7 +454,7 @@ public record MinioVariables(
         throw new ConfigException(file.toString(), List.of("expected lines NAME=value"));
       }
       var value = text.substring(equals + 1).strip();
-      boolean isQuoted = value.length() > 1 && value.matches("(?s)\".*\"|'.*'");
+      boolean isQuoted = value.length() > 1 && Pattern.matches("(?s)\".*\"|'.*'", value);
       variables.put(
           text.substring(0, equals).strip(),
           isQuoted ? value.substring(1, value.length() - 1) : value);
@@ -517,7 +527,7 @@ public record MinioVariables(
 
   /** Returns true if other machines must not reach the console. */
   public boolean hidesConsole() {
-    return environment.getOrDefault("MINIO_BROWSER", "").strip().matches("(?i)" + OFF);
+    return Pattern.matches("(?i)" + OFF, environment.getOrDefault("MINIO_BROWSER", "").strip());
   }
 
   /** Refuses a complete configuration that lacks a protection which the variables ask for. */

@@ -1,9 +1,9 @@
 package ninebark.deploy.setup.plan;
 
+import com.google.re2j.Pattern;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.regex.Pattern;
 import ninebark.storagenode.file.Drives;
 
 /**

@@ -1,5 +1,6 @@
 package ninebark.deploy.setup.plan;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -15,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.metadata.folder.IndexFolder;

@@ -1,8 +1,9 @@
 package ninebark.deploy.setup.text;
 
+import com.google.re2j.Pattern;
 import java.util.Comparator;
 import java.util.function.Function;
-import java.util.regex.Pattern;
+import ninebark.storagenode.text.Texts;
 
 /** Sorts names as people count, so that {@code d2} comes before {@code d10}. */
 public final class NaturalOrder {
@@ -13,8 +14,7 @@ public final class NaturalOrder {
   public static <T> Comparator<T> of(Function<T, String> name) {
     return Comparator.comparing(
         one ->
-            NUMBER
-                .matcher(name.apply(one))
-                .replaceAll(digits -> "0".repeat(18 - digits.group().length()) + digits.group()));
+            Texts.replace(
+                name.apply(one), NUMBER, digits -> "0".repeat(18 - digits.length()) + digits));
   }
 }

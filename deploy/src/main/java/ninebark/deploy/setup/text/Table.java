@@ -1,5 +1,6 @@
 package ninebark.deploy.setup.text;
 
+import com.google.re2j.Pattern;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -7,7 +8,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
-import java.util.regex.Pattern;
 
 /** A table of text. Columns of numbers are aligned to the right, all others to the left. */
 public final class Table {

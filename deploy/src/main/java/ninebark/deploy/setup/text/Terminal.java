@@ -1,11 +1,11 @@
 package ninebark.deploy.setup.text;
 
+import com.google.re2j.Pattern;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import ninebark.storagenode.text.Texts;
 
 /** The terminal at which a person runs a command. */
 public final class Terminal {
@@ -22,7 +22,7 @@ public final class Terminal {
   public static String wrap(String label, String text) {
     var lines = new StringBuilder();
     var line = label;
-    for (var word : WORD.matcher(text).results().map(MatchResult::group).toList()) {
+    for (var word : Texts.matches(WORD, text).map(found -> found.group()).toList()) {
       if (line.length() > label.length() && line.length() + word.length() > COLUMNS) {
         lines.append(line.stripTrailing()).append('\n');
         line = " ".repeat(label.length());

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import ninebark.deploy.setup.config.TracesConfig;
+import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.trace.Trace;
 import ninebark.storagenode.trace.Tracer;
 
@@ -44,7 +45,7 @@ public final class TraceExport implements Tracer {
     this.sampleRatio = sampleRatio;
     var exporter =
         OtlpHttpSpanExporter.builder()
-            .setEndpoint(endpoint.replaceAll("/+$", "") + PATH)
+            .setEndpoint(Texts.withoutTrailing('/', endpoint) + PATH)
             .setCompression("gzip")
             .setTimeout(TIMEOUT)
             .build();

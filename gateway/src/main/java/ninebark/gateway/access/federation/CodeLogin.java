@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.message.PercentCoding;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -125,7 +126,9 @@ public final class CodeLogin {
       return Stream.of("preferred_username", "email", "sub")
           .map(claims::getClaim)
           .filter(Objects::nonNull)
-          .map(value -> value.toString().replaceAll("[^\\w+=,.@-]", "-"))
+          .map(
+              value ->
+                  Texts.replace(value.toString(), c -> !Texts.isAlphanumericOr("_+=,.@-", c), '-'))
           .filter(name -> name.length() > 1)
           .findFirst()
           .map(name -> name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH)))

@@ -1,6 +1,7 @@
 package ninebark.gateway.access.federation;
 
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.text.Texts;
 
 /** Messages of failures for the log. They may quote a server, so their characters are limited. */
 final class FailureText {
@@ -9,7 +10,7 @@ final class FailureText {
   private FailureText() {}
 
   static String of(Exception failure) {
-    var message = Failures.describe(failure).replaceAll("[^ -~]", "?");
+    var message = Texts.printableAscii(Failures.describe(failure));
     return message.substring(0, Math.min(message.length(), MAX_CHARACTERS));
   }
 }

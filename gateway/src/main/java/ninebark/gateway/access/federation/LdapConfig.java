@@ -1,9 +1,9 @@
 package ninebark.gateway.access.federation;
 
+import com.google.re2j.Pattern;
 import com.unboundid.ldap.sdk.DN;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * The LDAP server whose users may log in.

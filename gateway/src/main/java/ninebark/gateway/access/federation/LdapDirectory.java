@@ -1,5 +1,6 @@
 package ninebark.gateway.access.federation;
 
+import com.google.re2j.Pattern;
 import com.unboundid.ldap.sdk.DN;
 import com.unboundid.ldap.sdk.Filter;
 import com.unboundid.ldap.sdk.LDAPConnection;
@@ -23,7 +24,6 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509TrustManager;
 import ninebark.gateway.access.federation.LoginException.Reason;
@@ -39,10 +39,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class LdapDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(LdapDirectory.class);
-
-  /** Any text in one line that policies can use as the name of a folder. */
-  private static final Pattern NAME =
-      Pattern.compile("(?U)[^\\p{C}\\s/\\\\*?][^\\p{C}/\\\\*?]{0,63}");
 
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final int MAX_GROUPS = 1_000;
@@ -90,7 +86,7 @@ public final class LdapDirectory {
   public User login(String typedName, String password) throws LoginException {
     var name = normalized(typedName);
     // Servers accept an empty password as an anonymous login.
-    if (!NAME.matcher(name).matches() || password.isEmpty()) {
+    if (!isLegalName(name) || password.isEmpty()) {
       throw wrongPassword();
     }
     if (!logins.tryAcquire()) {
@@ -123,7 +119,9 @@ public final class LdapDirectory {
    * the same characters (RFC 4518), and a user must not have several names here.
    */
   private static String normalized(String name) {
-    return Normalizer.normalize(name, Normalizer.Form.NFKC).strip().replaceAll(" +", " ");
+    return Pattern.compile(" +")
+        .matcher(Normalizer.normalize(name, Normalizer.Form.NFKC).strip())
+        .replaceAll(" ");
   }
 
   /** Escapes the characters that have a meaning in a DN. */
@@ -207,5 +205,24 @@ public final class LdapDirectory {
 
   private static LoginException wrongPassword() {
     return new LoginException(Reason.INVALID, "The user name or password is wrong.");
+  }
+
+  /** Returns true for any text in one line that policies can use as the name of a folder. */
+  private static boolean isLegalName(String name) {
+    return !name.isEmpty()
+        && name.codePointCount(0, name.length()) <= 64
+        && !Character.isSpaceChar(name.charAt(0))
+        && name.codePoints()
+            .allMatch(
+                c ->
+                    switch (Character.getType(c)) {
+                      case Character.CONTROL,
+                          Character.FORMAT,
+                          Character.PRIVATE_USE,
+                          Character.SURROGATE,
+                          Character.UNASSIGNED ->
+                          false;
+                      default -> "/\\*?".indexOf(c) < 0;
+                    });
   }
 }

@@ -1,5 +1,6 @@
 package ninebark.gateway.access.federation;
 
+import com.google.re2j.Pattern;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +26,7 @@ public record ProviderRoute(
       throw new IllegalArgumentException(
           "issuer: found '" + issuer + "', expected one such as https://login.example.org");
     }
-    if (address.isPresent() && !address.get().matches(ORIGIN)) {
+    if (address.isPresent() && !Pattern.matches(ORIGIN, address.get())) {
       throw new IllegalArgumentException(
           "address: expected only scheme, host and port, such as https://keycloak:8443");
     }
@@ -48,7 +49,7 @@ public record ProviderRoute(
 
   /** Returns the URL at which a gateway reaches what the provider has published under a URL. */
   String translate(String url) {
-    var outer = issuer.replaceFirst("^(" + ORIGIN + ").*", "$1");
+    var outer = Pattern.compile("^(" + ORIGIN + ").*").matcher(issuer).replaceFirst("$1");
     return address
         .filter(_ -> url.startsWith(outer + "/"))
         .map(inner -> inner + url.substring(outer.length()))

@@ -1,5 +1,6 @@
 package ninebark.gateway.access.identities;
 
+import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -10,13 +11,13 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import ninebark.gateway.access.Rate;
 import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.access.policy.PolicyKind;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.protocol.document.PublicAccessBlock;
 import ninebark.metadata.Quota;
+import ninebark.storagenode.text.Texts;
 
 /**
  * An account or its settings, a user, group, role, policy, identity provider, encryption key or
@@ -307,7 +308,7 @@ public abstract sealed class IamResource {
       KeyLimits limits,
       Optional<KeyUse> lastUse) {
     /** Headers separate key ids by these characters, and MinIO forbids them too. */
-    private static final Pattern ID = Pattern.compile("[ -~&&[^,=]]{3,128}");
+    private static final Pattern ID = Pattern.compile("[^\\x00-\\x1F,=\\x7F-\\x{10FFFF}]{3,128}");
 
     private static final int MAX_SECRET_CHARACTERS = 128;
 
@@ -436,7 +437,7 @@ public abstract sealed class IamResource {
     public NavigableSet<String> thumbprints = new TreeSet<>();
 
     public static String nameOf(String url) {
-      return url.replaceFirst("^https?://", "");
+      return Texts.withoutPrefix(url.startsWith("http://") ? "http://" : "https://", url);
     }
 
     public static String arnPrefix(String account) {

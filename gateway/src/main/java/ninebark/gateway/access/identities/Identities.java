@@ -666,7 +666,7 @@ public final class Identities
     if (principal.startsWith("arn:aws:sts:")) {
       // arn:aws:sts::ACCOUNT:assumed-role/ROLE/SESSION, or arn:aws:sts::ACCOUNT:federated-user/NAME
       // with ldap/ before the names of the LDAP directory
-      var fields = principal.split("[:/]", -1);
+      var fields = principal.replace('/', ':').split(":", -1);
       if (fields.length >= 7 && fields[5].equals("federated-user")) {
         return accounts().named(fields[4]).isPresent();
       }

@@ -1,13 +1,14 @@
 package ninebark.gateway.access.policy;
 
+import com.google.re2j.Pattern;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.message.IpRange;
 
 /** The compiled values of a condition, with which a value of the request is compared. */
@@ -57,7 +58,6 @@ sealed interface Comparison {
    */
   record Arns(List<List<PolicyText>> arns) implements Comparison {
     private static final int COMPONENTS = 6;
-    private static final Pattern COLON_OUTSIDE_VARIABLES = Pattern.compile(":(?![^{}]*})");
 
     /** Splits an ARN; the last component may contain colons. */
     static Optional<List<String>> split(String arn) {
@@ -69,7 +69,19 @@ sealed interface Comparison {
 
     /** Splits the ARN of a condition. The colons in policy variables separate nothing. */
     static Optional<List<String>> splitPattern(String arn) {
-      var components = List.of(COLON_OUTSIDE_VARIABLES.split(arn, COMPONENTS));
+      var components = new ArrayList<String>();
+      int start = 0;
+      int brace = -1;
+      for (int i = 0; i < arn.length() && components.size() < COMPONENTS - 1; i++) {
+        while (brace < i || (brace < arn.length() && "{}".indexOf(arn.charAt(brace)) < 0)) {
+          brace++;
+        }
+        if (arn.charAt(i) == ':' && !arn.startsWith("}", brace)) {
+          components.add(arn.substring(start, i));
+          start = i + 1;
+        }
+      }
+      components.add(arn.substring(start));
       return components.size() == COMPONENTS ? Optional.of(components) : Optional.empty();
     }
 

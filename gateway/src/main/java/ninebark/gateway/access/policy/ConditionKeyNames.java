@@ -1,12 +1,12 @@
 package ninebark.gateway.access.policy;
 
+import com.google.re2j.Pattern;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.gateway.http.error.S3Error;
@@ -58,7 +58,7 @@ public final class ConditionKeyNames {
               sts:ExternalId sts:RoleSessionName
               ldap:groups ldap:username
               """)
-          .flatMap(names -> Arrays.stream(names.strip().split("\\s+")))
+          .flatMap(names -> Arrays.stream(Pattern.compile("\\s+").split(names.strip())))
           .collect(Collectors.toUnmodifiableMap(ConditionKeyNames::lower, Function.identity()));
 
   /** {@code login.example.org/staff:sub}: a provider's URL without its scheme, and a claim. */

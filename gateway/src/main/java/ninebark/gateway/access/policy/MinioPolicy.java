@@ -1,5 +1,6 @@
 package ninebark.gateway.access.policy;
 
+import com.google.re2j.Pattern;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -9,7 +10,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -188,7 +190,8 @@ public final class MinioPolicy {
     var resources = texts(from.path(resourceField));
     // MinIO ignores the resources of actions on the server. It does not mix them with others; if a
     // policy does, the narrower right holds.
-    Predicate<String> isAboutServer = action -> action.matches("(admin|kms|sts):.*");
+    Predicate<String> isAboutServer =
+        action -> Stream.of("admin:", "kms:", "sts:").anyMatch(action::startsWith);
     boolean hasResources =
         isDeny
             ? actions.stream().noneMatch(isAboutServer)
@@ -259,9 +262,7 @@ public final class MinioPolicy {
   }
 
   private static boolean hasKnownVariables(String resource) {
-    return VARIABLE
-        .matcher(resource)
-        .results()
+    return Texts.matches(VARIABLE, resource)
         .allMatch(found -> ConditionKeyNames.find(found.group(1)).isPresent());
   }
 

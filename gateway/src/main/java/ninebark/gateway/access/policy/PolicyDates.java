@@ -1,11 +1,11 @@
 package ninebark.gateway.access.policy;
 
+import com.google.re2j.Pattern;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Dates in conditions: the W3C's profile of ISO 8601, or seconds since 1970.

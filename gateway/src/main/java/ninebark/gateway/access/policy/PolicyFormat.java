@@ -1,5 +1,6 @@
 package ninebark.gateway.access.policy;
 
+import com.google.re2j.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -7,7 +8,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import ninebark.gateway.access.policy.Policy.Effect;
 import ninebark.gateway.access.policy.Policy.Principals;
 import ninebark.gateway.access.policy.Policy.Selection;

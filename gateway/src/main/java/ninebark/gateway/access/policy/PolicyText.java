@@ -1,10 +1,11 @@
 package ninebark.gateway.access.policy;
 
+import com.google.re2j.Pattern;
+import java.nio.CharBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 
@@ -92,7 +93,7 @@ final class PolicyText {
       parts.add(new Part.Text(source.substring(start + 2, start + 3), false));
       return start + 4;
     }
-    var variable = VARIABLE.matcher(source).region(start, source.length());
+    var variable = VARIABLE.matcher(CharBuffer.wrap(source, start, source.length()));
     if (!variable.lookingAt()) {
       throw S3Error.MALFORMED_POLICY
           .because("Policy has an invalid policy variable")
@@ -106,7 +107,7 @@ final class PolicyText {
           .with("Detail", source);
     }
     parts.add(new Part.Variable(key, Optional.ofNullable(variable.group(2))));
-    return variable.end();
+    return start + variable.end();
   }
 
   /** Returns the text with the values of its variables; empty if one has no value. */

@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import ninebark.gateway.access.principal.Principal;
@@ -27,6 +26,7 @@ import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.http.message.QueryParameters.Parameter;
 import ninebark.gateway.http.message.Target;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Verifies signatures of version 2 in the header or in the query. They cover the method, the path
@@ -35,7 +35,6 @@ import ninebark.gateway.http.message.Target;
  * the operation. Threads: safe.
  */
 public record LegacyVerifier(AccessKeys accessKeys) {
-  private static final Pattern SECONDS = Pattern.compile("[0-9]{1,12}");
   private static final String HEADER = "AWS ";
 
   /** Returns true if the request has a signature of version 2. */
@@ -215,9 +214,7 @@ public record LegacyVerifier(AccessKeys accessKeys) {
   }
 
   private static OptionalLong seconds(String text) {
-    return SECONDS.matcher(text).matches()
-        ? OptionalLong.of(Long.parseLong(text))
-        : OptionalLong.empty();
+    return Texts.isDigits(text, 12) ? OptionalLong.of(Long.parseLong(text)) : OptionalLong.empty();
   }
 
   /**

@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.error.S3Error;
@@ -23,6 +22,7 @@ import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.http.message.Target;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Verifies signatures of version 4 in the header or in the query. They must cover everything that
@@ -50,7 +50,6 @@ public final class SignatureVerifier {
           "x-amz-server-side-encryption-customer-key",
           "x-amz-server-side-encryption-customer-key-md5");
 
-  private static final Pattern DIGITS = Pattern.compile("-?[0-9]{1,18}");
   private static final List<String> QUERY_PARAMETERS =
       List.of(
           "X-Amz-Algorithm",
@@ -456,7 +455,7 @@ public final class SignatureVerifier {
                     S3Error.AUTHORIZATION_QUERY_PARAMETERS_ERROR.because(
                         "X-Amz-Date must be in the ISO8601 Long Format \"yyyyMMdd'T'HHmmss'Z'\""));
     var expiresText = query.first("X-Amz-Expires").orElseThrow();
-    if (!DIGITS.matcher(expiresText).matches()) {
+    if (!Texts.isDigits(Texts.withoutPrefix("-", expiresText), 18)) {
       throw S3Error.AUTHORIZATION_QUERY_PARAMETERS_ERROR.because(
           "X-Amz-Expires should be a number");
     }

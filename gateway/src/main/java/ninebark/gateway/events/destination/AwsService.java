@@ -1,5 +1,6 @@
 package ninebark.gateway.events.destination;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -8,7 +9,6 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.erasure.checksum.Sha256;
@@ -18,6 +18,7 @@ import ninebark.gateway.http.WebConnections;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.message.QueryParameters;
+import ninebark.storagenode.text.Texts;
 
 /**
  * A queue of SQS or a topic of SNS, at AWS or at a server with the same API. Those whose names end
@@ -115,8 +116,7 @@ final class AwsService implements DestinationClient {
     }
     var response = post(api.batchAction(), fields);
     // The status is 200 even if all of them have failed.
-    if (response.status() != 200
-        || ID.matcher(response.body()).results().count() < messages.size()) {
+    if (response.status() != 200 || Texts.matches(ID, response.body()).count() < messages.size()) {
       throw new ChangeRefusedException(describe(response));
     }
   }

@@ -1,5 +1,7 @@
 package ninebark.gateway.events.destination;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -10,8 +12,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import ninebark.gateway.events.destination.DestinationKind.Part;
@@ -136,7 +136,9 @@ public record DestinationConfig(
 
   /** Returns the servers without their ports. */
   List<String> hosts() {
-    return servers().stream().map(server -> server.replaceFirst(":\\d*$", "")).toList();
+    return servers().stream()
+        .map(server -> Pattern.compile(":\\d*$").matcher(server).replaceFirst(""))
+        .toList();
   }
 
   /** Returns the address of the only server. */

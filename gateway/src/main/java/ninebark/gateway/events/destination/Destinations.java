@@ -1,13 +1,13 @@
 package ninebark.gateway.events.destination;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import ninebark.gateway.access.StoredDestinations;
 import ninebark.storagenode.failure.Failures;
 import tools.jackson.databind.exc.ValueInstantiationException;

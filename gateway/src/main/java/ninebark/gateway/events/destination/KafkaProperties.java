@@ -2,9 +2,9 @@ package ninebark.gateway.events.destination;
 
 import static java.util.Map.entry;
 
+import com.google.re2j.Pattern;
 import java.util.Map;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 
 /**
  * The settings of Kafka's producer that a destination may have. Others can load classes, read files
@@ -37,7 +37,7 @@ final class KafkaProperties {
       Values.matching(
           "\\s*org\\.apache\\.kafka\\.common\\.security\\.(plain\\.Plain|scram\\.Scram)LoginModule"
               + "\\s+required(\\s+(username|password|tokenauth)\\s*=\\s*"
-              + "(\"([^\"\\\\\\r\\n]|\\\\[\"\\\\])*+\"|'[^'\\\\\\r\\n]*+'|\\w++)){1,3}\\s*;\\s*",
+              + "(\"([^\"\\\\\\r\\n]|\\\\[\"\\\\])*\"|'[^'\\\\\\r\\n]*'|\\w+)){1,3}\\s*;\\s*",
           "PlainLoginModule or ScramLoginModule with a username and a password");
 
   private static final Map<String, Values> ALLOWED =

@@ -1,8 +1,8 @@
 package ninebark.gateway.events.destination;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.regex.Pattern;
 
 /**
  * Checks the bytes from a broker before its client library sees them. These libraries allocate any
@@ -97,7 +97,7 @@ abstract sealed class ResponseLimit {
   static final class Nats extends ResponseLimit {
     private static final int MAX_LINE_BYTES = 100_000;
     private static final Pattern MESSAGE = Pattern.compile("(?i)msg[ \\t]");
-    private static final Pattern LARGE_NUMBER = Pattern.compile("[ \\t]\\d{6,}+[ \\t\\r]");
+    private static final Pattern LARGE_NUMBER = Pattern.compile("[ \\t]\\d{6,}[ \\t\\r]");
 
     private final StringBuilder line = new StringBuilder();
 

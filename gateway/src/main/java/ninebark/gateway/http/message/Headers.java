@@ -7,14 +7,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * The headers of an HTTP message in their original order. Names are lower case; each char of a
  * value is one byte. Immutable.
  */
 public final class Headers {
-  private static final Pattern WORD_START = Pattern.compile("(^|-)[a-z]");
 
   public static final Headers EMPTY = new Headers(new String[0], new String[0], 0);
 
@@ -164,8 +162,15 @@ public final class Headers {
    * content-type}.
    */
   public static String minioName(String name) {
-    return name.startsWith("x-amz-meta-")
-        ? WORD_START.matcher(name).replaceAll(start -> start.group().toUpperCase(Locale.ROOT))
-        : name;
+    if (!name.startsWith("x-amz-meta-")) {
+      return name;
+    }
+    var letters = name.toCharArray();
+    for (int i = 0; i < letters.length; i++) {
+      if ((i == 0 || letters[i - 1] == '-') && letters[i] >= 'a' && letters[i] <= 'z') {
+        letters[i] = Character.toUpperCase(letters[i]);
+      }
+    }
+    return new String(letters);
   }
 }

@@ -1,5 +1,6 @@
 package ninebark.gateway.http.message;
 
+import com.google.re2j.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -12,7 +13,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Dates in HTTP headers and in S3's XML documents. Both have whole seconds, so that clients can

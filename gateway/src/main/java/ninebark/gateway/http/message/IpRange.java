@@ -1,16 +1,13 @@
 package ninebark.gateway.http.message;
 
 import java.net.InetAddress;
+import java.util.Arrays;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import ninebark.storagenode.text.Texts;
 
 /** A range of IPv4 or IPv6 addresses in CIDR notation. Immutable. */
 @SuppressWarnings("ArrayRecordComponent")
 public record IpRange(byte[] network, int prefixBits) {
-  private static final Pattern IPV4 =
-      Pattern.compile("(?:(?:0|[1-9][0-9]{0,2})\\.){3}(?:0|[1-9][0-9]{0,2})");
-  private static final Pattern IPV6 = Pattern.compile("[0-9a-fA-F:.]*:[0-9a-fA-F:.]*");
-  private static final Pattern PREFIX = Pattern.compile("0|[1-9][0-9]{0,2}");
 
   /** The leading bits of an IPv6 address that contains an IPv4 address. */
   private static final int MAPPED_BITS = 96;
@@ -28,7 +25,7 @@ public record IpRange(byte[] network, int prefixBits) {
       return Optional.of(new IpRange(address.get(), bits));
     }
     var prefixText = text.substring(slash + 1);
-    if (!PREFIX.matcher(prefixText).matches()) {
+    if (!isNumber(prefixText)) {
       return Optional.empty();
     }
     boolean mapped = bits == 32 && literal.indexOf(':') >= 0;
@@ -40,7 +37,7 @@ public record IpRange(byte[] network, int prefixBits) {
 
   /** Parses an address without asking a name server; empty if it is malformed. */
   public static Optional<byte[]> address(String literal) {
-    if (!IPV4.matcher(literal).matches() && !IPV6.matcher(literal).matches()) {
+    if (!isLiteral(literal)) {
       return Optional.empty();
     }
     try {
@@ -70,5 +67,18 @@ public record IpRange(byte[] network, int prefixBits) {
    */
   public boolean isPublic() {
     return prefixBits < (network.length == 4 ? 8 : 32);
+  }
+
+  /** Excludes the further forms that Java accepts, such as {@code 127.1} and zones. */
+  private static boolean isLiteral(String text) {
+    if (text.indexOf(':') >= 0) {
+      return text.chars().allMatch(c -> Texts.isHexDigit(c) || "ABCDEF:.".indexOf(c) >= 0);
+    }
+    var numbers = text.split("\\.", 5);
+    return numbers.length == 4 && Arrays.stream(numbers).allMatch(IpRange::isNumber);
+  }
+
+  private static boolean isNumber(String text) {
+    return Texts.isDigits(text, 3) && (text.length() == 1 || text.charAt(0) != '0');
   }
 }

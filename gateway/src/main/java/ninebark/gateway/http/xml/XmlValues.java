@@ -10,12 +10,11 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.message.HttpDates;
+import ninebark.storagenode.text.Texts;
 
 /** Parses values in documents; the results are empty for invalid texts. Pure. */
 public final class XmlValues {
-  private static final Pattern NUMBER = Pattern.compile("[+-]?[0-9]{1,18}");
 
   private XmlValues() {}
 
@@ -36,7 +35,7 @@ public final class XmlValues {
 
   public static OptionalLong longNumber(String text) {
     var digits = text.strip();
-    return NUMBER.matcher(digits).matches()
+    return Texts.isDigits(Texts.withoutPrefix(digits.startsWith("+") ? "+" : "-", digits), 18)
         ? OptionalLong.of(Long.parseLong(digits))
         : OptionalLong.empty();
   }

@@ -8,6 +8,7 @@ import static ninebark.gateway.http.xml.XmlShape.optional;
 import static ninebark.gateway.http.xml.XmlShape.required;
 import static ninebark.gateway.http.xml.XmlShape.someText;
 
+import com.google.re2j.Pattern;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -19,7 +20,6 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;

@@ -1,9 +1,9 @@
 package ninebark.gateway.protocol.document;
 
+import com.google.re2j.Pattern;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.metadata.Bucket;

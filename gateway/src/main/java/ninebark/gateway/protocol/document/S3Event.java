@@ -11,6 +11,7 @@ import java.util.stream.Collectors;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.metadata.Change;
+import ninebark.storagenode.text.Texts;
 
 /** The events of S3 that are sent, each with the change that causes it. */
 public enum S3Event {
@@ -71,7 +72,7 @@ public enum S3Event {
   /** Returns the name that selects the event and all others of its group. */
   private String group() {
     boolean isAlone = this == PUT_ACL || this == PUT_RETENTION;
-    return "s3:" + (isAlone ? label : label.replaceFirst(":.*", ":*"));
+    return "s3:" + (isAlone ? label : Texts.before(':', label) + (label.contains(":") ? ":*" : ""));
   }
 
   private boolean matches(String name) {

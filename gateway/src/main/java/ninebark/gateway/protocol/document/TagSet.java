@@ -8,7 +8,6 @@ import static ninebark.gateway.http.xml.XmlShape.required;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlShape;
@@ -24,9 +23,6 @@ public record TagSet(List<Tag> tags) {
 
   private static final int MAX_KEY_CHARS = 128;
   private static final int MAX_VALUE_CHARS = 256;
-
-  /** Letters, digits and spaces of any script, and some punctuation. */
-  private static final Pattern LEGAL = Pattern.compile("[\\p{L}\\p{Z}\\p{N}_.:/=+\\-@]*");
 
   private static final XmlShape TAG =
       elements(required("Key", anyText()), required("Value", anyText()));
@@ -100,7 +96,8 @@ public record TagSet(List<Tag> tags) {
   }
 
   private static boolean isLegal(String text, int maxChars) {
-    return text.codePointCount(0, text.length()) <= maxChars && LEGAL.matcher(text).matches();
+    return text.codePointCount(0, text.length()) <= maxChars
+        && text.codePoints().allMatch(TagSet::isLegal);
   }
 
   public String text() {
@@ -113,5 +110,12 @@ public record TagSet(List<Tag> tags) {
       xml.open("Tag").text("Key", tag.key()).text("Value", tag.value()).close("Tag");
     }
     return xml.close("TagSet").close("Tagging");
+  }
+
+  private static boolean isLegal(int c) {
+    return switch (Character.getType(c)) {
+      case Character.DECIMAL_DIGIT_NUMBER, Character.LETTER_NUMBER, Character.OTHER_NUMBER -> true;
+      default -> Character.isLetter(c) || Character.isSpaceChar(c) || "_.:/=+-@".indexOf(c) >= 0;
+    };
   }
 }

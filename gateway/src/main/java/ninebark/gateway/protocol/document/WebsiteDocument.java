@@ -6,10 +6,10 @@ import static ninebark.gateway.http.xml.XmlShape.many;
 import static ninebark.gateway.http.xml.XmlShape.optional;
 import static ninebark.gateway.http.xml.XmlShape.required;
 
+import com.google.re2j.Pattern;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlShape;

@@ -1,8 +1,8 @@
 package ninebark.gateway.protocol.request;
 
 import java.util.Optional;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
+import ninebark.storagenode.text.Texts;
 
 /**
  * A range of an object's bytes.
@@ -11,7 +11,6 @@ import ninebark.gateway.http.error.S3Error;
  * @param length at least 1
  */
 public record ByteRange(long first, long length) {
-  private static final Pattern SHAPE = Pattern.compile("bytes\\s*=\\s*(\\d*)\\s*-\\s*(\\d*)\\s*");
 
   public long last() {
     return first + length - 1;
@@ -30,13 +29,14 @@ public record ByteRange(long first, long length) {
    *     byte
    */
   public static Optional<ByteRange> parse(String header, long size) {
-    var match = SHAPE.matcher(header);
-    if (!match.matches()) {
+    int equals = header.indexOf('=');
+    int dash = header.indexOf('-', equals);
+    if (equals < 0 || dash < 0 || !header.substring(0, equals).stripTrailing().equals("bytes")) {
       return Optional.empty();
     }
-    var first = match.group(1);
-    var last = match.group(2);
-    if (first.isEmpty() && last.isEmpty()) {
+    var first = header.substring(equals + 1, dash).strip();
+    var last = header.substring(dash + 1).strip();
+    if (!Texts.isDigits(first + last, Integer.MAX_VALUE)) {
       return Optional.empty();
     }
     if (first.isEmpty()) {

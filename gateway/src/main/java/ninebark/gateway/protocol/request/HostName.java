@@ -1,11 +1,12 @@
 package ninebark.gateway.protocol.request;
 
+import com.google.re2j.Pattern;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.regex.Pattern;
 import ninebark.metadata.BucketName;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The meaning of the host name of a request. Clients put the bucket either into the path, or in
@@ -31,8 +32,16 @@ public sealed interface HostName {
 
     /** IP addresses, and the names that container platforms give to machines and services. */
     private static final Pattern NEVER_OF_BUCKET =
-        Pattern.compile(
-            "[^.]*|\\[.*|[\\d.]+|host\\.(?:docker|containers)\\.internal|[^.]+\\.[^.]+\\.svc(?:\\..+)?");
+        Pattern.compile("host\\.(?:docker|containers)\\.internal|[^.]+\\.[^.]+\\.svc(?:\\..+)?");
+
+    private static boolean isNeverOfBucket(String name) {
+      return name.length() > MAX_CHARS
+          || name.indexOf('.') < 0
+          || name.startsWith("[")
+          || Texts.consistsOf(name, 1, MAX_CHARS, c -> c == '.' || Texts.isDigit(c))
+          || ((name.endsWith(".internal") || name.contains(".svc"))
+              && NEVER_OF_BUCKET.matches(name));
+    }
 
     /** Returns the part of the name before its first dot. */
     public String firstLabel() {
@@ -89,9 +98,7 @@ public sealed interface HostName {
         return new OfBucket(bucket);
       }
     }
-    return name.length() > Unknown.MAX_CHARS || Unknown.NEVER_OF_BUCKET.matcher(name).matches()
-        ? new OfStore()
-        : new Unknown(name);
+    return Unknown.isNeverOfBucket(name) ? new OfStore() : new Unknown(name);
   }
 
   /** Returns a host name in lower case, without a port and without a final dot. */

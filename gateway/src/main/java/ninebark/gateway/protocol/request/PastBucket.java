@@ -1,10 +1,10 @@
 package ninebark.gateway.protocol.request;
 
+import com.google.re2j.Pattern;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * A bucket as it was at a moment. S3's clients address it like a bucket, by a name that no bucket
@@ -17,6 +17,9 @@ public record PastBucket(String name, Instant moment) {
 
   /** Parses a bucket name; empty if it names no moment. */
   public static Optional<PastBucket> parse(String text) {
+    if (text.indexOf('_') < 0) {
+      return Optional.empty();
+    }
     var parts = NAME.matcher(text);
     if (!parts.matches()) {
       return Optional.empty();

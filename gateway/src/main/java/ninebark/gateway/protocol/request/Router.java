@@ -1,5 +1,6 @@
 package ninebark.gateway.protocol.request;
 
+import com.google.re2j.Pattern;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -9,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
@@ -35,7 +35,7 @@ public final class Router {
   private static final Set<String> TARGET_PARAMETERS = Set.of("versionId");
 
   /** The names of subresources, as opposed to those of headers and of numbers that evade caches. */
-  private static final Pattern SUBRESOURCE = Pattern.compile("(?!x-)[a-z][A-Za-z0-9-]+");
+  private static final Pattern SUBRESOURCE = Pattern.compile("[a-z][A-Za-z0-9-]+");
 
   private static final Map<Method, List<S3Operation>> ROWS = rows();
 
@@ -102,6 +102,7 @@ public final class Router {
     return (row.method() == Method.PUT || row.method() == Method.DELETE)
         && row.selectors().isEmpty()
         && parameter.value().isEmpty()
+        && !parameter.name().startsWith("x-")
         && SUBRESOURCE.matcher(parameter.name()).matches();
   }
 

@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.http.message.S3Name;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The table of all operations: 115 from the S3 model, 6 from S3 Control, the browser form, the CORS
@@ -250,7 +251,7 @@ public enum S3Operation {
    * @param parameters the names of optional query parameters that other operations may not support
    */
   S3Operation(String request, String action, String parameters) {
-    var parts = List.of(request.split("[ ?]", -1));
+    var parts = List.of(request.replace('?', ' ').split(" ", -1));
     this.label = S3Name.of(this);
     this.method = Method.valueOf(parts.get(0));
     this.resource =
@@ -266,7 +267,7 @@ public enum S3Operation {
     this.headers = parts.subList(hasQuery ? 3 : 2, parts.size());
     this.selectors =
         query.stream()
-            .map(condition -> condition.replaceFirst("=.*", ""))
+            .map(condition -> Texts.before('=', condition))
             .collect(Collectors.toUnmodifiableSet());
     this.supported =
         Stream.concat(selectors.stream(), Arrays.stream(parameters.split(" ", -1)))

@@ -1,12 +1,12 @@
 package ninebark.gateway.record.audit;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.Exchange;
 import ninebark.storagenode.wire.AddressText;

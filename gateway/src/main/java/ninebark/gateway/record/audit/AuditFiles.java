@@ -1,5 +1,6 @@
 package ninebark.gateway.record.audit;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -9,7 +10,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import ninebark.gateway.record.audit.AuditFormat.Head;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PrivateFolder;
@@ -107,7 +107,8 @@ public final class AuditFiles implements AutoCloseable {
   }
 
   private static long firstLine(Path file) {
-    return Long.parseLong(file.getFileName().toString().replaceAll("\\D", ""));
+    return Long.parseLong(
+        Pattern.compile("\\D").matcher(file.getFileName().toString()).replaceAll(""));
   }
 
   /** Returns the name of the file that begins with a line. */

@@ -1,10 +1,10 @@
 package ninebark.gateway.record.audit;
 
+import com.google.re2j.Pattern;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.protocol.request.S3Operation.Method;
@@ -27,7 +27,7 @@ public final class AuditRules {
   /** Names of parameters without secrets. An external id is one. */
   private static final Pattern HARMLESS =
       Pattern.compile(
-          "(?!ExternalId)\\w*(Name|Arn|ARN|Id|Path|Status|SerialNumber)"
+          "\\w*(Name|Arn|ARN|Id|Path|Status|SerialNumber)"
               + "|accessKey|user|group|name|userOrGroup|isGroup|status");
 
   /** Codes of other services for refused signatures and accesses, without the HTTP status 403. */
@@ -113,7 +113,7 @@ public final class AuditRules {
 
   private static BiConsumer<String, String> add(Map<String, String> harmless) {
     return (name, value) -> {
-      if (HARMLESS.matcher(name).matches()) {
+      if (!name.startsWith("ExternalId") && HARMLESS.matcher(name).matches()) {
         put(harmless, name, value);
       }
     };

@@ -1,5 +1,6 @@
 package ninebark.gateway.remote.copy;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -91,7 +92,9 @@ public enum BucketSetting {
       return switch (this) {
         // MinIO's policies name users without their accounts.
         case POLICY ->
-            text(AdminJson.read(document, Object.class)).replaceAll("arn:aws:iam::\\d+:user/", "");
+            Pattern.compile("arn:aws:iam::\\d+:user/")
+                .matcher(text(AdminJson.read(document, Object.class)))
+                .replaceAll("");
         case QUOTA -> quota(AdminJson.read(document, Object.class));
         case VERSIONING ->
             xml(document)

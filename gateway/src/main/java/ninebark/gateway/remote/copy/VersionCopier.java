@@ -22,6 +22,7 @@ import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.protocol.request.MigrationHeader;
 import ninebark.gateway.s3.parameter.ImportHeaders;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
+import ninebark.storagenode.text.Texts;
 
 /** Copies single versions with their metadata, tags and locks to another store. Threads: safe. */
 public final class VersionCopier {
@@ -139,7 +140,7 @@ public final class VersionCopier {
 
   /** Returns true if the ETag is the MD5 of the bytes, which other encryption keys prevent. */
   private static boolean hasMd5(ListedVersion version, S3Client.Response<?> object) {
-    return version.etag().matches("[0-9a-f]{32}")
+    return Texts.isHex(version.etag(), 32)
         && !object.header("x-amz-server-side-encryption").orElse("").startsWith("aws:kms");
   }
 
@@ -258,7 +259,7 @@ public final class VersionCopier {
   private long partBytes(SourceBucket bucket, ListedVersion version)
       throws IOException, InterruptedException {
     var suffix = version.etag().substring(version.etag().lastIndexOf('-') + 1);
-    int count = suffix.matches("[0-9]{1,5}") ? Integer.parseInt(suffix) : 0;
+    int count = Texts.isDigits(suffix, 5) ? Integer.parseInt(suffix) : 0;
     if (count == 1 && version.bytes() <= MAX_PUT_BYTES) {
       return Math.max(1, version.bytes());
     }

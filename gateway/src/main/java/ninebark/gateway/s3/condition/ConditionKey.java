@@ -28,6 +28,7 @@ import static ninebark.gateway.protocol.request.S3Operation.UNTAG_RESOURCE;
 import static ninebark.gateway.protocol.request.S3Operation.UPLOAD_PART;
 import static ninebark.gateway.protocol.request.S3Operation.UPLOAD_PART_COPY;
 
+import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -41,7 +42,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.gateway.access.principal.KeyHolder;

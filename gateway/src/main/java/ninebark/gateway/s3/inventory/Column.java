@@ -1,5 +1,6 @@
 package ninebark.gateway.s3.inventory;
 
+import com.google.re2j.Pattern;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -155,7 +156,7 @@ record Column(String name, Type type, Function<Row, Optional<?>> value) {
 
   /** Returns the name in Parquet: {@code last_modified_date} for {@code LastModifiedDate}. */
   String parquetName() {
-    return name.replaceAll("(?<=.)([A-Z])", "_$1").toLowerCase(Locale.ROOT);
+    return Pattern.compile("\\B([A-Z])").matcher(name).replaceAll("_$1").toLowerCase(Locale.ROOT);
   }
 
   /** Returns the schema of a Parquet file with these columns. */

@@ -1,5 +1,6 @@
 package ninebark.gateway.s3.inventory;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import ninebark.gateway.protocol.digest.JdkDigests;
 import ninebark.gateway.protocol.document.InventoryDocument;

@@ -4,6 +4,7 @@ import static ninebark.gateway.http.xml.XmlShape.anyText;
 import static ninebark.gateway.http.xml.XmlShape.elements;
 import static ninebark.gateway.http.xml.XmlShape.optional;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;

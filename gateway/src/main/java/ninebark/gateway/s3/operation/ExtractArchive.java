@@ -1,5 +1,6 @@
 package ninebark.gateway.s3.operation;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -8,7 +9,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.ByteSource;
@@ -167,7 +167,11 @@ record ExtractArchive(Backend backend) implements Operation {
 
   /** Returns a name as a relative path: without the slash or dot that some archivers add. */
   private static String relative(String name) {
-    return name.replaceFirst("^(\\.?/+)+", "").replaceFirst("^\\.$", "");
+    int start = 0;
+    while (name.startsWith("/", start) || name.startsWith("./", start)) {
+      start++;
+    }
+    return name.substring(start).equals(".") ? "" : name.substring(start);
   }
 
   /** Small files that are checked and only have to be committed. Threads: one. */

@@ -24,6 +24,7 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionListing;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Deletes with {@code x-minio-force-delete}, an extension of MinIO: they remove all versions of a
@@ -51,7 +52,7 @@ record ForceDelete(Backend backend) {
     var name = request.key().value();
     boolean found = deleteTree(request, name);
     // MinIO's clients begin names with a slash, which MinIO removes.
-    var relative = name.replaceFirst("^/+", "");
+    var relative = Texts.withoutLeading('/', name);
     if (!found && !relative.isEmpty() && !relative.equals(name)) {
       var _ = deleteTree(request, relative);
     }

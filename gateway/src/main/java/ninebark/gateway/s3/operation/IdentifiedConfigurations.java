@@ -1,8 +1,8 @@
 package ninebark.gateway.s3.operation;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
@@ -28,7 +28,7 @@ record IdentifiedConfigurations(Backend backend, DocumentFamily family, String l
 
   /** The prolog of a document: byte order mark, XML declaration and comments. */
   private static final Pattern BEFORE_ROOT =
-      Pattern.compile("\\A\\uFEFF?\\s*(<\\?.*?\\?>\\s*|<!--.*?-->\\s*)*", Pattern.DOTALL);
+      Pattern.compile("\\A\\x{FEFF}?\\s*(<\\?.*?\\?>\\s*|<!--.*?-->\\s*)*", Pattern.DOTALL);
 
   private static final int PAGE_SIZE = 100;
 

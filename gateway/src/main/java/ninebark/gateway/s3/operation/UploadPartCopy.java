@@ -1,7 +1,7 @@
 package ninebark.gateway.s3.operation;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.HttpDates;

@@ -1,5 +1,6 @@
 package ninebark.gateway.s3.origin;
 
+import com.google.re2j.Pattern;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -17,7 +18,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
@@ -43,6 +43,7 @@ import ninebark.metadata.Tag;
 import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.trust.AuthorityTrust;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -290,7 +291,7 @@ final class OriginClient {
     boolean hasTags = !headers.first("x-amz-tagging-count").orElse("0").equals("0");
     var etag = required(headers, "etag").replace("\"", "");
     boolean isMd5 =
-        etag.matches("[0-9a-f]{32}")
+        Texts.isHex(etag, 32)
             && !headers.first(ObjectEncryption.ALGORITHM).orElse("").startsWith("aws:kms");
     return new Found(
         new ETag(etag),

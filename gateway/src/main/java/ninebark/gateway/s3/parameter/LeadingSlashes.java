@@ -1,5 +1,6 @@
 package ninebark.gateway.s3.parameter;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
@@ -16,6 +17,7 @@ import ninebark.metadata.BucketName;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.UploadId;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Drops the slashes with which the keys of a request begin, if the store is configured to do so.
@@ -28,6 +30,8 @@ import ninebark.metadata.UploadId;
  * <p>Invariant: a key is resolved before it is authorized, so policies see the key that is used.
  */
 public record LeadingSlashes(Backend backend) {
+  private static final Pattern SLASHES = Pattern.compile("(.)(?:/|%2[Ff])+");
+
   /** The header of MinIO's recursive deletion, in which the key also stands for a prefix. */
   public static final String FORCE_DELETE = "x-minio-force-delete";
 
@@ -93,7 +97,7 @@ public record LeadingSlashes(Backend backend) {
     if (!key.startsWith("/") || Address.isTooLong(key) || !BucketName.isLegal(bucketName)) {
       return key;
     }
-    var relative = key.replaceFirst("^/+", "");
+    var relative = Texts.withoutLeading('/', key);
     var bucket = backend.query(new Query.FindBucket(new BucketName(bucketName)));
     if (relative.isEmpty() || bucket.isEmpty()) {
       return key;
@@ -117,6 +121,6 @@ public record LeadingSlashes(Backend backend) {
     // The slashes after the bucket's name may be percent-encoded.
     return resolve(source.bucket(), key, Optional.empty()).equals(key)
         ? value
-        : value.replaceFirst("(?<=.)(?:/|%2[Ff])++", "/");
+        : SLASHES.matcher(value).replaceFirst("$1/");
   }
 }

@@ -3,7 +3,6 @@ package ninebark.gateway.s3.parameter;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
@@ -17,14 +16,13 @@ import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.VersionSelector;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Metadata and tags of objects in listings with {@code metadata=true}, an extension of MinIO. Each
  * object needs a lookup of its own. A caller sees only what it may read.
  */
 public record ListedMetadata(Backend backend, S3Request request, boolean isRequested) {
-  /** Names that an XML element can have. */
-  private static final Pattern ELEMENT = Pattern.compile("[A-Za-z][A-Za-z0-9._-]*");
 
   public static ListedMetadata of(S3Request request, Backend backend) {
     return new ListedMetadata(
@@ -101,10 +99,15 @@ public record ListedMetadata(Backend backend, S3Request request, boolean isReque
   private static void writeHeaders(XmlWriter xml, List<Header> headers) {
     xml.open("UserMetadata");
     for (var header : headers) {
-      if (ELEMENT.matcher(header.name()).matches()) {
+      if (isElementName(header.name())) {
         xml.text(Headers.minioName(header.name()), Headers.text(header.value()));
       }
     }
     xml.close("UserMetadata");
+  }
+
+  private static boolean isElementName(String name) {
+    return Texts.consistsOf(name, 1, Integer.MAX_VALUE, c -> Texts.isAlphanumericOr("._-", c))
+        && Character.isLetter(name.charAt(0));
   }
 }

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.metadata.Header;
+import ninebark.storagenode.text.Texts;
 
 /** System and user metadata: headers that are stored with an object and returned unchanged. */
 public final class ObjectMetadata {
@@ -35,9 +35,6 @@ public final class ObjectMetadata {
   /** The header of a request whose body is an archive to extract. It only looks like metadata. */
   public static final String EXTRACT = META + "snowball-auto-extract";
 
-  /** The characters of header names (RFC 9110 5.6.2). Fields of forms can have others. */
-  private static final Pattern NAME = Pattern.compile("[a-z0-9!#$%&'*+.^_`|~-]+");
-
   private ObjectMetadata() {}
 
   /**
@@ -47,7 +44,7 @@ public final class ObjectMetadata {
    * @param name in lower case
    */
   private static boolean isUserMetadata(String name) {
-    return name.startsWith(META) && !name.equals(EXTRACT) && NAME.matcher(name).matches();
+    return name.startsWith(META) && !name.equals(EXTRACT) && isToken(name);
   }
 
   /** Returns true for the name of a header that clients set and get back. */
@@ -64,7 +61,7 @@ public final class ObjectMetadata {
             .because("Only the archive in the body of a single PUT request can be extracted.")
             .with("Header", name);
       }
-      if (name.startsWith(META) && !NAME.matcher(name).matches()) {
+      if (name.startsWith(META) && !isToken(name)) {
         throw S3Error.invalidArgument(
             "The name of metadata must be valid as the name of an HTTP header.",
             name,
@@ -161,5 +158,14 @@ public final class ObjectMetadata {
     if (!hasContentType) {
       response.add("content-type", "binary/octet-stream");
     }
+  }
+
+  /** Returns true for the name of a header (RFC 9110 5.1) in lower case. */
+  private static boolean isToken(String name) {
+    return Texts.consistsOf(
+        name,
+        1,
+        Integer.MAX_VALUE,
+        c -> Texts.isAlphanumericOr("!#$%&'*+.^_`|~-", c) && !Character.isUpperCase(c));
   }
 }

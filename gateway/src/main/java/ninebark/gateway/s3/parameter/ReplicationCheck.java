@@ -1,11 +1,11 @@
 package ninebark.gateway.s3.parameter;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
@@ -32,6 +32,7 @@ import ninebark.metadata.PartInfo;
 import ninebark.metadata.Query.VersionName;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.Versioning;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Validates and authorizes the records of another site. Every account can send records for its own
@@ -42,7 +43,6 @@ public record ReplicationCheck(Backend backend, S3Request request) {
   private static final int MAX_HEADER_CHARS = 96 << 10;
 
   private static final int MAX_GRANTEE_CHARS = 128;
-  private static final Pattern PART_ETAG = Pattern.compile("[0-9a-f]{32}");
   private static final Pattern PART_COUNT = Pattern.compile("-[0-9]{1,5}$");
 
   /**
@@ -291,7 +291,7 @@ public record ReplicationCheck(Backend backend, S3Request request) {
 
   private static void validatePart(int number, ETag etag) {
     require(number >= 1 && number <= PartInfo.MAX_NUMBER, "part number");
-    require(PART_ETAG.matcher(etag.value()).matches(), "ETag of a part");
+    require(Texts.isHex(etag.value(), 32), "ETag of a part");
   }
 
   private static void require(boolean isValid, String value) {

@@ -1,8 +1,8 @@
 package ninebark.gateway.s3.parameter;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;

@@ -1,7 +1,7 @@
 package ninebark.gateway.s3.targets;
 
+import com.google.re2j.Pattern;
 import java.time.LocalTime;
-import java.util.regex.Pattern;
 import ninebark.storagenode.units.ByteSize;
 
 /**

@@ -1,5 +1,6 @@
 package ninebark.gateway.s3.targets;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -11,7 +12,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.events.destination.Destinations;
 import ninebark.gateway.http.error.S3Error;

@@ -1,5 +1,6 @@
 package ninebark.gateway.services.console;
 
+import com.google.re2j.Pattern;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,7 +17,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.access.federation.CodeLogin;
@@ -472,10 +472,11 @@ public final class Console implements HttpService {
         gateway
             .prefixes()
             .s3()
-            .filter(path -> request.endpoint().matches("https?://[^/]+" + Pattern.quote(path)))
+            .filter(
+                path -> Pattern.matches("https?://[^/]+" + Pattern.quote(path), request.endpoint()))
             .orElse("");
     var server = request.endpoint().substring(0, request.endpoint().length() - prefix.length());
-    if (!server.matches("https?://[A-Za-z0-9.:\\[\\]_-]+")
+    if (!Pattern.matches("https?://[A-Za-z0-9.:\\[\\]_-]+", server)
         || !time.isPositive()
         || time.compareTo(MAX_LINK_TIME) > 0) {
       throw S3Error.INVALID_REQUEST.because(
@@ -569,7 +570,10 @@ public final class Console implements HttpService {
     var credentials = credentials(exchange);
     var now = gateway.clock().instant();
     // Browsers would resolve the keys "." and "..", so the page encodes the slash before them.
-    var rest = slash < 0 ? "/" : path.substring(slash).replaceFirst("^(/[^/%]+)%2F", "$1/");
+    var rest =
+        slash < 0
+            ? "/"
+            : Pattern.compile("^(/[^/%]+)%2F").matcher(path.substring(slash)).replaceFirst("$1/");
     var target = new Target(rest, exchange.target().query());
     boolean isForAdmin = service.equals(AdminAuthorizer.SERVICE);
     var body = exchange.body();

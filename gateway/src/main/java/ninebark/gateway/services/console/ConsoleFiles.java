@@ -152,8 +152,7 @@ final class ConsoleFiles {
   }
 
   private static void send(Exchange exchange, File file, String caching) {
-    boolean compressed =
-        exchange.headers().first("accept-encoding").orElse("").matches(".*\\bgzip\\b.*");
+    boolean compressed = exchange.headers().first("accept-encoding").orElse("").contains("gzip");
     var headers =
         Headers.builder()
             .add("content-type", file.type())

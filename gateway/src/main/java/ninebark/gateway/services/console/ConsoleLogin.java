@@ -1,5 +1,6 @@
 package ninebark.gateway.services.console;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
@@ -7,7 +8,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.access.federation.CodeLogin;
 import ninebark.gateway.access.identities.ConsoleSessions;

@@ -1,5 +1,6 @@
 package ninebark.gateway.services.console;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import ninebark.gateway.http.Exchange;
 import ninebark.gateway.http.ResponseHead;
@@ -25,6 +25,7 @@ import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.protocol.archive.TarFormat;
 import ninebark.gateway.protocol.request.Address;
+import ninebark.storagenode.text.Texts;
 
 /**
  * {@code GET /console/download?bucket=&folder=}: sends objects of a folder as one tar archive. Any
@@ -56,7 +57,7 @@ final class FolderDownload {
    * their escapes.
    */
   private static final Pattern UNSAFE =
-      Pattern.compile("^\\.(?=\\.?\\z)|[\\\\\\x00-\\x1F]|%(?=[01][0-9A-F]|2[5EF]|5C)");
+      Pattern.compile("^\\.\\.?$|[\\\\\\x00-\\x1F]|%(?:[01][0-9A-F]|2[5EF]|5C)");
 
   /** Sends GET requests to S3 for the user, and fails once the session has ended. */
   interface Requests {
@@ -78,7 +79,7 @@ final class FolderDownload {
   FolderDownload(
       Exchange exchange, Requests requests, QueryParameters query, Headers responseHeaders) {
     var bucket = query.first("bucket").orElse("");
-    if (!exchange.method().equals("GET") || !bucket.matches("[\\w.-]+")) {
+    if (!exchange.method().equals("GET") || !Pattern.matches("[\\w.-]+", bucket)) {
       throw S3Error.INVALID_REQUEST.because("Expected a GET request with the name of a bucket.");
     }
     if (bucket.equals(Address.RESERVED_BUCKET)) {
@@ -104,9 +105,10 @@ final class FolderDownload {
     return Arrays.stream(name.split("/", -1))
         .map(
             part ->
-                UNSAFE
-                    .matcher(part)
-                    .replaceAll(found -> "%%%02X".formatted((int) found.group().charAt(0))))
+                Texts.replace(
+                    part,
+                    UNSAFE,
+                    found -> "%%%02X".formatted((int) found.charAt(0)) + found.substring(1)))
         .map(part -> part.isEmpty() ? "%2F" : part)
         .collect(Collectors.joining("/"));
   }

@@ -1,5 +1,6 @@
 package ninebark.gateway.services.declare;
 
+import com.google.re2j.Pattern;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -98,7 +99,7 @@ public record DeclareConfig(
   private static void checkNames(String key, Set<String> names) {
     var seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
     for (var name : names) {
-      if (!name.matches("[\\w+.@-]{3,128}")) {
+      if (!Pattern.matches("[\\w+.@-]{3,128}", name)) {
         throw new IllegalArgumentException(
             key
                 + ": found '"

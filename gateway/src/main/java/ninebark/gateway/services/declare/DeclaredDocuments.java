@@ -1,5 +1,6 @@
 package ninebark.gateway.services.declare;
 
+import com.google.re2j.Pattern;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
@@ -73,11 +74,12 @@ final class DeclaredDocuments {
   }
 
   private static void write(XmlWriter xml, String name, JsonNode value) {
-    if (!name.matches("[A-Za-z]+")) {
+    if (!Pattern.matches("[A-Za-z]+", name)) {
       throw new IllegalArgumentException("found '" + name + "', expected a name of S3's rules");
     }
     if (value.isArray()) {
-      value.forEach(element -> write(xml, name.replaceFirst("s$", ""), element));
+      value.forEach(
+          element -> write(xml, Pattern.compile("s$").matcher(name).replaceFirst(""), element));
     } else if (value.isObject()) {
       xml.open(name);
       value.properties().forEach(child -> write(xml, child.getKey(), child.getValue()));

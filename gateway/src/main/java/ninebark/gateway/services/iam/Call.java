@@ -1,5 +1,6 @@
 package ninebark.gateway.services.iam;
 
+import com.google.re2j.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -11,7 +12,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import ninebark.gateway.access.identities.IamException;
 import ninebark.gateway.access.identities.IamResource;

@@ -1,5 +1,7 @@
 package ninebark.gateway.services.iam;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -7,8 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import ninebark.gateway.access.federation.LdapDirectory;
 import ninebark.gateway.access.federation.ProviderRoute;
 import ninebark.gateway.access.identities.FederatedLogin;
@@ -141,7 +141,12 @@ public final class IamApi {
     if (authorization.isEmpty()) {
       return isLogin(method, target, headers) ? Optional.of("sts") : Optional.empty();
     }
-    return authorization.map(SCOPE::matcher).filter(Matcher::find).map(scope -> scope.group(1));
+    // Most requests are for S3, and this spares them the pattern.
+    return authorization
+        .filter(text -> !text.contains("/s3/aws4_request"))
+        .map(SCOPE::matcher)
+        .filter(Matcher::find)
+        .map(scope -> scope.group(1));
   }
 
   /**

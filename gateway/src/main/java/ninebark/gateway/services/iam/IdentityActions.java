@@ -1,5 +1,6 @@
 package ninebark.gateway.services.iam;
 
+import com.google.re2j.Pattern;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -268,7 +269,7 @@ final class IdentityActions {
         call.policy(parameter, PolicyKind.TRUST, MAX_TRUST_CHARACTERS),
         name -> {
           var stored = identities.storedName(name);
-          if (stored.equals(name) && name.matches("arn:aws:iam::[0-9]+:(user|role)/.*")) {
+          if (stored.equals(name) && Pattern.matches("arn:aws:iam::[0-9]+:(user|role)/.*", name)) {
             throw new IamException(
                 400,
                 "MalformedPolicyDocument",

@@ -1,16 +1,17 @@
 package ninebark.gateway.services.iam;
 
+import com.google.re2j.Pattern;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import ninebark.gateway.access.federation.TokenVerifier;
 import ninebark.gateway.access.identities.IamException;
 import ninebark.gateway.access.identities.IamResource;
 import ninebark.gateway.access.identities.IamResource.Kind;
 import ninebark.gateway.access.identities.Ids;
 import ninebark.gateway.services.iam.Call.Action;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The actions of IAM on OpenID Connect providers.
@@ -32,7 +33,8 @@ final class ProviderActions {
    * Names of providers. Condition keys begin with them, so that a name such as "aws" could imitate
    * keys of this store.
    */
-  private static final Pattern NAME = Pattern.compile("localhost|[!-~&&[^'\"<>*$]]*[./:].*");
+  private static final Pattern NAME =
+      Pattern.compile("localhost|[^\\x00- '\"<>*$\\x7F-\\x{10FFFF}]*[./:].*");
 
   private ProviderActions() {}
 
@@ -127,7 +129,7 @@ final class ProviderActions {
 
   private static void get(Call call) {
     var provider = existing(call);
-    call.response().text("Url", provider.url.replaceFirst("^https://", ""));
+    call.response().text("Url", Texts.withoutPrefix("https://", provider.url));
     call.writeTime("CreateDate", provider.created);
     writeList(call, "ClientIDList", provider.clientIds);
     writeList(call, "ThumbprintList", provider.thumbprints);

@@ -1,5 +1,6 @@
 package ninebark.gateway.services.iam;
 
+import com.google.re2j.Pattern;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -167,7 +168,9 @@ final class SimulationActions {
     var account = call.caller().account();
     var owner =
         call.optional("ResourceOwner")
-            .map(arn -> arn.replaceFirst("arn:aws:iam::([0-9]+):root", "$1"))
+            .map(
+                arn ->
+                    Pattern.compile("arn:aws:iam::([0-9]+):root").matcher(arn).replaceFirst("$1"))
             .filter(number -> !number.equals(account.number()))
             .map(AccountId::new)
             .orElse(account);

@@ -1,12 +1,12 @@
 package ninebark.gateway.services.kms;
 
+import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.regex.Pattern;
 import ninebark.gateway.access.identities.IamResource.Alias;
 import ninebark.gateway.access.identities.IamResource.KmsKey;
 import ninebark.gateway.access.policy.Policy;

@@ -1,12 +1,12 @@
 package ninebark.gateway.services.minio;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.URI;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import ninebark.gateway.client.StoreAddress;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
@@ -16,6 +16,7 @@ import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.minio.MinioCall.Endpoint;
 import ninebark.metadata.lifecycle.TierAdmin;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
@@ -77,9 +78,10 @@ record IlmTierEndpoints(Supplier<TierAdmin> tiers) {
     var url =
         String.join(
             "/",
-            text(place, "Endpoint").replaceAll("/+$", ""),
+            Texts.withoutTrailing('/', text(place, "Endpoint")),
             text(place, "Bucket"),
-            PercentCoding.encode(text(place, "Prefix").replaceAll("^/+", "")).replace("%2F", "/"));
+            PercentCoding.encode(Texts.withoutLeading('/', text(place, "Prefix")))
+                .replace("%2F", "/"));
     tiers
         .get()
         .add(

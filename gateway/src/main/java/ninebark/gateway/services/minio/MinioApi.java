@@ -1,5 +1,6 @@
 package ninebark.gateway.services.minio;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -7,7 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import ninebark.gateway.access.identities.IamException;
 import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.access.identities.SecretBox;

@@ -1,5 +1,6 @@
 package ninebark.gateway.services.minio;
 
+import com.google.re2j.Pattern;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -238,6 +239,6 @@ public final class MinioIdentities {
 
   /** Returns the name with a hyphen for each character that IAM does not allow. */
   private static String legal(String name) {
-    return name.replaceAll("[^\\w+=,.@-]", "-");
+    return Pattern.compile("[^\\w+=,.@-]").matcher(name).replaceAll("-");
   }
 }

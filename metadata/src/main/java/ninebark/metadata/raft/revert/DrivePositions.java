@@ -1,5 +1,7 @@
 package ninebark.metadata.raft.revert;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -13,8 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.Index;

@@ -1,5 +1,6 @@
 package ninebark.metadata.raft.storage;
 
+import com.google.re2j.Pattern;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,7 +16,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rocks.AppliedPosition;

@@ -2,6 +2,7 @@ package ninebark.metadata.raft.storage;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
@@ -19,7 +20,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.StampedLock;
-import java.util.regex.Pattern;
 import ninebark.erasure.checksum.Crc;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;

@@ -1,0 +1,2 @@
+/** Operations on text from outside, all of which take linear time. */
+package ninebark.storagenode.text;
