@@ -5,6 +5,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import ninebark.deploy.admin.alerts.AlertsCommand;
 import ninebark.deploy.admin.cert.CertCommand;
 import ninebark.deploy.admin.diagnose.DiagnoseCommand;
@@ -101,6 +102,8 @@ public final class Main implements Runnable {
   @Spec private CommandSpec spec;
 
   public static void main(String[] arguments) {
+    // Otherwise messages, headers and libraries would use the digits and letters of the host.
+    Locale.setDefault(Locale.ROOT);
     if (arguments.length > 0 && arguments[0].equals(McDocuments.COMMAND)) {
       System.exit(McDocuments.run(List.of(arguments).subList(1, arguments.length)));
     }

@@ -15,6 +15,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.metadata.DamagedIndexException;
@@ -340,7 +341,7 @@ final class Mirror implements AutoCloseable {
       oldBytes = logBytes;
     }
     rows.awaitApplied(last, System.nanoTime() + APPLY_TIMEOUT.toNanos());
-    var base = folder.resolve(BASE + "%019d".formatted(last));
+    var base = folder.resolve(BASE + String.format(Locale.ROOT, "%019d", last));
     var incomplete = folder.resolve(base.getFileName() + INCOMPLETE);
     Folders.delete(incomplete);
     Folders.delete(checkpoint);

@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import ninebark.metadata.DamagedIndexException;
@@ -93,7 +94,7 @@ final class MirrorLog implements AutoCloseable {
     long number = files.isEmpty() ? 1 : number(files.getLast()) + 1;
     var file =
         FileChannel.open(
-            folder.resolve(PREFIX + "%010d".formatted(number)),
+            folder.resolve(PREFIX + String.format(Locale.ROOT, "%010d", number)),
             StandardOpenOption.CREATE_NEW,
             StandardOpenOption.WRITE);
     try {

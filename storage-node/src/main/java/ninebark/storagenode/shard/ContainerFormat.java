@@ -1,6 +1,7 @@
 package ninebark.storagenode.shard;
 
 import java.nio.ByteBuffer;
+import java.util.Locale;
 import java.util.OptionalInt;
 import java.util.UUID;
 import ninebark.storagenode.BlockChecksums;
@@ -50,7 +51,7 @@ final class ContainerFormat {
   private ContainerFormat() {}
 
   static String fileName(int number) {
-    return String.format("%s/%08d.nbc", FOLDER, number);
+    return String.format(Locale.ROOT, "%s/%08d.nbc", FOLDER, number);
   }
 
   static OptionalInt number(String plainName) {

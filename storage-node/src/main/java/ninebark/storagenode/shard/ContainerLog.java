@@ -17,6 +17,7 @@ import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
 import ninebark.storagenode.file.HugePages;
+import ninebark.storagenode.file.LocalDigits;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.file.Shortage;
 import org.slf4j.Logger;
@@ -208,7 +209,9 @@ final class ContainerLog {
       throw new ShardIndex.DamagedException(damage);
     }
     List<Integer> numbers = new ArrayList<>();
-    for (var name : files.list(ContainerFormat.FOLDER)) {
+    var names = files.list(ContainerFormat.FOLDER);
+    renameLocalDigits(names);
+    for (var name : names) {
       ContainerFormat.number(name).ifPresent(numbers::add);
     }
     numbers.sort(null);
@@ -229,6 +232,29 @@ final class ContainerLog {
       recoverMissing(number);
     }
     checkSpace();
+  }
+
+  /**
+   * Renames the containers that an earlier release has named with the digits of its locale. That
+   * release has taken them for lost at its next start, so the shard index is rebuilt.
+   */
+  private void renameLocalDigits(List<String> names) throws IOException {
+    var misnamed =
+        names.stream()
+            .filter(name -> ContainerFormat.number(name).isEmpty())
+            .filter(name -> ContainerFormat.number(LocalDigits.toAscii(name)).isPresent())
+            .filter(name -> !files.exists(ContainerFormat.FOLDER + "/" + LocalDigits.toAscii(name)))
+            .map(name -> ContainerFormat.FOLDER + "/" + name)
+            .toList();
+    if (!misnamed.isEmpty()) {
+      index.markDamaged();
+      for (var name : misnamed) {
+        files.rename(name, LocalDigits.toAscii(name));
+      }
+      files.syncFolder(ContainerFormat.FOLDER);
+      throw new ShardIndex.DamagedException(
+          new IOException("containers were named with other digits, and have been renamed"));
+    }
   }
 
   private void recover(int number, LogPosition position, boolean last) throws IOException {

@@ -3,6 +3,7 @@ package ninebark.gateway.access.identities;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
+import java.util.Locale;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -35,7 +36,7 @@ final class OneTimeCodes {
       var hash = mac.doFinal(ByteBuffer.allocate(Long.BYTES).putLong(step).array());
       int offset = hash[hash.length - 1] & 0xf;
       int number = ByteBuffer.wrap(hash).getInt(offset) & Integer.MAX_VALUE;
-      return "%06d".formatted(number % MODULUS);
+      return String.format(Locale.ROOT, "%06d", number % MODULUS);
     } catch (GeneralSecurityException missing) {
       throw new IllegalStateException("every Java has HmacSHA1", missing);
     }

@@ -9,9 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.record.audit.AuditFormat.Head;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.LocalDigits;
 import ninebark.storagenode.file.PrivateFolder;
 
 /**
@@ -47,6 +49,7 @@ public final class AuditFiles implements AutoCloseable {
   static AuditFiles open(Path folder, long keepBytes) throws IOException {
     Files.createDirectories(folder);
     PrivateFolder.restrict(folder);
+    LocalDigits.rename(folder);
     var files = list(folder);
     if (files.isEmpty()) {
       return new AuditFiles(folder, keepBytes, create(folder, 1), 0, Head.NONE);
@@ -113,7 +116,7 @@ public final class AuditFiles implements AutoCloseable {
 
   /** Returns the name of the file that begins with a line. */
   static String name(long firstLine) {
-    return "audit-%012d.jsonl".formatted(firstLine);
+    return String.format(Locale.ROOT, "audit-%012d.jsonl", firstLine);
   }
 
   /** Returns the head before the last file, which is empty. */

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.access.identities.BuiltInPolicies;
@@ -39,7 +40,7 @@ final class PolicyActions {
           call.writePage(
               "Versions",
               List.copyOf(policy.versions.keySet()),
-              "v%05d"::formatted,
+              number -> String.format(Locale.ROOT, "v%05d", number),
               (_, number) -> writeVersion(call, "member", policy, number));
         });
     actions.put(

@@ -157,7 +157,10 @@ final class SimulationActions {
       }
     }
     call.writePage(
-        "EvaluationResults", results, each -> "%04d".formatted(each.index()), Result::write);
+        "EvaluationResults",
+        results,
+        each -> String.format(Locale.ROOT, "%04d", each.index()),
+        Result::write);
   }
 
   /**

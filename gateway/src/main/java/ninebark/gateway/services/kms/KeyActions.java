@@ -4,6 +4,7 @@ import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -384,7 +385,7 @@ final class KeyActions {
         "Rotations",
         // The first version was made with the key.
         new ArrayList<>(key.versions.tailMap(1, false).entrySet()),
-        entry -> "%08d".formatted(entry.getKey()),
+        entry -> String.format(Locale.ROOT, "%08d", entry.getKey()),
         (item, entry) -> {
           item.put(KEY_ID, key.arn)
               .put("RotationType", entry.getValue().onDemand() ? "ON_DEMAND" : "AUTOMATIC");
