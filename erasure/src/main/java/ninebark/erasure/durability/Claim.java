@@ -7,10 +7,14 @@ import java.util.stream.Collectors;
 /**
  * A durability claim: the resulting number, all inputs, and what is not counted. The total adds
  * AZs, mass failures and the floor to the losses of a stripe's own shards.
+ *
+ * @param model gives the rates of the long run: {@code devices}, how often and how much
+ * @param yearModel gives the nines
  */
 public record Claim(
     Assumptions assumptions,
     Model model,
+    Model yearModel,
     Estimate devices,
     Waterfall waterfall,
     double lossPerStripeYear) {
@@ -18,14 +22,39 @@ public record Claim(
   /** One line of the explanation. */
   public record Line(String name, String value) {}
 
+  /** Returns the claim for any year of a store that keeps running. */
   public static Claim of(Assumptions assumptions, Model model) {
+    return of(assumptions, model, model, Waterfall.of(assumptions));
+  }
+
+  /** Returns the claim whose nines are those of a year that begins with complete stripes. */
+  public static Claim ofFirstYear(Assumptions assumptions, Model model) {
+    var exact = ExactChain.orClosedForm(assumptions.redundancy());
+    return of(
+        assumptions,
+        model,
+        FirstYearChain.insteadOf(model, assumptions),
+        Waterfall.of(assumptions, FirstYearChain.insteadOf(exact, assumptions)));
+  }
+
+  private static Claim of(
+      Assumptions assumptions, Model model, Model yearModel, Waterfall waterfall) {
     var devices = model.estimate(assumptions.stripe());
-    double beyond =
-        Waterfall.beyondTheStripe(assumptions).stream()
-            .mapToDouble(Waterfall.Step::lossPerYear)
-            .sum();
+    double beyond = beyondTheStripe(assumptions);
+    var inTheYear = yearModel.equals(model) ? devices : yearModel.estimate(assumptions.stripe());
     return new Claim(
-        assumptions, model, devices, Waterfall.of(assumptions), devices.lossPerYear() + beyond);
+        assumptions, model, yearModel, devices, waterfall, inTheYear.lossPerYear() + beyond);
+  }
+
+  /** Returns true if repairs take so long that the first year differs from the long run. */
+  boolean isOfFirstYear() {
+    return !yearModel.equals(model);
+  }
+
+  private static double beyondTheStripe(Assumptions assumptions) {
+    return Waterfall.beyondTheStripe(assumptions).stream()
+        .mapToDouble(Waterfall.Step::lossPerYear)
+        .sum();
   }
 
   public Nines ninesPerStripe() {
@@ -37,7 +66,7 @@ public record Claim(
    * in random groups. Disks, bad shards and the floor strike one group at a time; the loss of AZs
    * or of many nodes may strike many at once.
    */
-  private double lossOfAny(double stripes) {
+  private double lossOfAny(double stripes, Model chosen) {
     var a = assumptions;
     var process = a.stripe();
     double groups = Fleet.groupsHolding(stripes, a.fleet().groupCount());
@@ -51,7 +80,7 @@ public record Claim(
             .orElse(0.0);
     double nodes = a.massFailure().map(it -> it.perYear(process, groups, each)).orElse(0.0);
     return groups
-            * (GroupLoss.perYear(process, model, each, groups, a.fleet().driveCount())
+            * (GroupLoss.perYear(process, chosen, each, groups, a.fleet().driveCount())
                 + a.floor().perYear())
         + azs
         + nodes;
@@ -60,18 +89,23 @@ public record Claim(
   /** Returns the yearly loss per object. An object is lost with any of its stripes. */
   public double lossPerObjectYear() {
     double stripes = assumptions.fleet().stripesPerObject();
-    return stripes == 1 ? lossPerStripeYear : lossOfAny(stripes);
+    return stripes == 1 ? lossPerStripeYear : lossOfAny(stripes, yearModel);
   }
 
   /** Returns how often the fleet loses any data, in events per year. */
   public double lossEventsPerYear() {
-    return lossOfAny(assumptions.fleet().stripeCount());
+    return lossOfAny(assumptions.fleet().stripeCount(), model);
   }
 
   /** Returns how much one such event destroys: the mean number of objects. */
   public double objectsLostPerEvent() {
     double events = lossEventsPerYear();
-    return events == 0 ? 0 : assumptions.fleet().objectCount() * lossPerObjectYear() / events;
+    double stripes = assumptions.fleet().stripesPerObject();
+    double perObject =
+        stripes == 1
+            ? devices.lossPerYear() + beyondTheStripe(assumptions)
+            : lossOfAny(stripes, model);
+    return events == 0 ? 0 : assumptions.fleet().objectCount() * perObject / events;
   }
 
   public Nines ninesPerObject() {
@@ -273,29 +307,36 @@ public record Claim(
   /** Returns the results per stripe, per object and for the fleet. */
   public List<Line> results() {
     var lines = new ArrayList<Line>();
-    lines.add(
-        new Line(
-            "per stripe",
-            "%s nines, %s lost per year"
-                .formatted(ninesPerStripe(), Figures.scientific(lossPerStripeYear))));
+    lines.add(new Line("per stripe", withinAYear(lossPerStripeYear)));
     lines.add(
         new Line(
             "by disks alone",
-            "%s nines, %s per year (%s)"
+            "%s nines, %s per year%s (%s)"
                 .formatted(
-                    devices.nines(), Figures.scientific(devices.lossPerYear()), devices.note())));
+                    devices.nines(),
+                    Figures.scientific(devices.lossPerYear()),
+                    isOfFirstYear() ? " in the long run" : "",
+                    devices.note())));
+    lines.add(new Line("per object", withinAYear(lossPerObjectYear())));
+    if (isOfFirstYear()) {
+      lines.add(
+          new Line(
+              "whole fleet", withinAYear(lossOfAny(assumptions.fleet().stripeCount(), yearModel))));
+    }
     lines.add(
         new Line(
-            "per object",
-            "%s nines, %s lost per year"
-                .formatted(ninesPerObject(), Figures.scientific(lossPerObjectYear()))));
-    lines.add(new Line("how often", "the fleet loses data " + Figures.onceIn(lossEventsPerYear())));
+            "how often",
+            "the fleet loses data "
+                + Figures.onceIn(lossEventsPerYear())
+                + (isOfFirstYear() ? " in the long run" : "")));
     lines.add(
         new Line(
             "how much",
-            "%s objects each time; the mean is %s objects per year"
+            "%s objects each time; the mean is %s objects %s"
                 .formatted(
-                    Figures.number(objectsLostPerEvent()), Figures.number(objectsLostPerYear()))));
+                    Figures.number(objectsLostPerEvent()),
+                    Figures.number(objectsLostPerYear()),
+                    isOfFirstYear() ? "in the first year" : "per year")));
     assumptions
         .massFailure()
         .ifPresent(
@@ -307,6 +348,14 @@ public record Claim(
                             .formatted(
                                 Figures.scientific(it.anyPerYear(assumptions.redundancy()))))));
     return lines;
+  }
+
+  private String withinAYear(double rate) {
+    return Nines.ofYearlyLoss(rate)
+        + (isOfFirstYear()
+            ? " nines, a loss in the first year has the probability "
+                + Figures.scientific(Nines.probabilityWithinAYear(rate))
+            : " nines, " + Figures.scientific(rate) + " lost per year");
   }
 
   /** Returns the claim with its inputs as text. */

@@ -45,16 +45,6 @@ final class Combinatorics {
     return p;
   }
 
-  static double poissonTail(int events, double mean) {
-    double term = poisson(events, mean);
-    double tail = 0;
-    for (int i = events; term > tail * 1e-17; i++) {
-      tail += term;
-      term *= mean / (i + 1);
-    }
-    return tail;
-  }
-
   /**
    * Returns the probability of at least one success in {@code trials} trials with probability
    * {@code p} each: {@code 1-(1-p)^trials}.

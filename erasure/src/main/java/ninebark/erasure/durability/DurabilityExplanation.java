@@ -151,18 +151,18 @@ public record DurabilityExplanation(List<Step> steps) {
                 .formatted(
                     e(exact(process)), ExactChain.orClosedForm(code).estimate(process).note()));
       }
-      double windows = new FixedWindow(FixedWindow.Count.POISSON).estimate(process).lossPerYear();
+      double windows = new FixedWindow().estimate(process).lossPerYear();
       double exact = exact(process);
       step(
           "Independent failures, fixed windows of T (an approximation)",
-          "P(more than t losses in one window) / T",
+          "P(more than t of n shards are lost in any of the windows of a year)",
           "L = %s per year, %s"
               .formatted(
                   e(windows),
                   windows <= exact
                       ? "too low by a factor of %s: it misses losses that straddle two windows"
                           .formatted(n(exact / windows))
-                      : "too high by a factor of %s: it counts any t+1 failures, also two of one disk"
+                      : "too high by a factor of %s: it counts any t+1 failures, also those that the code survives"
                           .formatted(n(windows / exact))));
     }
 
@@ -289,8 +289,15 @@ public record DurabilityExplanation(List<Step> steps) {
     }
 
     private void sum() {
-      var claim = Claim.of(a, ExactChain.orClosedForm(code));
-      var terms = new StringBuilder(e(claim.devices().lossPerYear()));
+      var claim = Claim.ofFirstYear(a, ExactChain.orClosedForm(code));
+      double disks = claim.waterfall().step(Waterfall.Cause.READ_ERRORS).lossPerYear();
+      if (claim.isOfFirstYear()) {
+        step(
+            "The first year of a complete stripe, because repairs take too long for the rate of the long run",
+            "the chain is followed for one year; L = -ln(1 - P(lost within that year))",
+            "L = %s instead of %s per year".formatted(e(disks), e(claim.devices().lossPerYear())));
+      }
+      var terms = new StringBuilder(e(disks));
       for (var added : Waterfall.beyondTheStripe(a)) {
         if (added.counted()) {
           terms.append(" + ").append(e(added.lossPerYear()));

@@ -87,7 +87,13 @@ public record ExactChain() implements Model {
     return h;
   }
 
-  private static double eliminate(
+  /** A change of state, and its rate. */
+  record Transition(int from, int to, double perYear) {}
+
+  /** The chain of a code. State 0 is the complete stripe, and {@code stateCount} the lost one. */
+  record Transitions(int stateCount, List<Transition> all) {}
+
+  static Transitions transitions(
       Redundancy redundancy, double l, double repairs, boolean oneAtATime) {
     var states = states(redundancy);
     var index = new HashMap<List<Integer>, Integer>();
@@ -96,8 +102,7 @@ public record ExactChain() implements Model {
     }
     int count = states.size();
     var families = redundancy.families();
-    var rate = new double[count][count];
-    var lost = new double[count];
+    var all = new ArrayList<Transition>();
     for (int s = 0; s < count; s++) {
       var state = states.get(s);
       int missing = state.stream().mapToInt(Integer::intValue).sum();
@@ -106,16 +111,28 @@ public record ExactChain() implements Model {
         if (here < families.get(f).size()) {
           double up = (families.get(f).size() - here) * l;
           var next = lumped(redundancy, state, f, +1);
-          if (redundancy.decodable(next)) {
-            rate[s][index.get(next)] += up;
-          } else {
-            lost[s] += up;
-          }
+          all.add(new Transition(s, redundancy.decodable(next) ? index.get(next) : count, up));
         }
         if (here > 0) {
           double down = oneAtATime ? repairs * here / missing : repairs * here;
-          rate[s][index.get(lumped(redundancy, state, f, -1))] += down;
+          all.add(new Transition(s, index.get(lumped(redundancy, state, f, -1)), down));
         }
+      }
+    }
+    return new Transitions(count, all);
+  }
+
+  private static double eliminate(
+      Redundancy redundancy, double l, double repairs, boolean oneAtATime) {
+    var chain = transitions(redundancy, l, repairs, oneAtATime);
+    int count = chain.stateCount();
+    var rate = new double[count][count];
+    var lost = new double[count];
+    for (var it : chain.all()) {
+      if (it.to() == count) {
+        lost[it.from()] += it.perYear();
+      } else {
+        rate[it.from()][it.to()] += it.perYear();
       }
     }
     // Mean time per visit of a state, in units of the inverse exit rate; initially one for each

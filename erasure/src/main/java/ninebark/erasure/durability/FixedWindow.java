@@ -1,29 +1,18 @@
 package ninebark.erasure.durability;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * Backblaze's method (2018): divide the year into windows of one repair time, and compute the
  * probability of more than {@code m} losses within a window. It misses losses that straddle two
- * windows, so its result is too low for most codes. The factor is about {@code (m+1) prod(1-i/n)}
- * for the Poisson count and {@code m+1} for the binomial one. The Poisson count also lets one disk
- * fail twice, which makes it too high for few shards.
+ * windows, so its result is too low by a factor of about {@code m+1}. The estimate is that of
+ * Backblaze's published script, which counts failed drives with the binomial distribution.
  *
  * <p>Counts only the number of losses, so it is limited to codes that survive any {@code m} losses.
  */
-public record FixedWindow(Count count) implements Model {
-  /** The probability distribution of the losses in one window. */
-  public enum Count {
-    /**
-     * More than m losses of a Poisson distribution, with a fractional number of windows per year.
-     */
-    POISSON,
-    /**
-     * More than m of n shards, with a whole number of windows in a year of 365 days, as in
-     * Backblaze's script.
-     */
-    BINOMIAL
-  }
+public record FixedWindow() implements Model {
 
   private static final double HOURS_OF_365_DAYS = 8760;
 
@@ -33,19 +22,11 @@ public record FixedWindow(Count count) implements Model {
     int fatal = redundancy.tolerance() + 1;
     double loss = 0;
     for (var stratum : process.strata()) {
+      // A repair that outlasts the year leaves one window, in which no drive is replaced.
+      var window = Collections.min(List.of(stratum.timeToRepair(), Duration.ofDays(365)));
       loss +=
           stratum.share()
-              * switch (count) {
-                case POISSON -> {
-                  double years = stratum.repairYears();
-                  double mean = redundancy.n() * stratum.lossPerYear() * years;
-                  yield Combinatorics.poissonTail(fatal, mean) / years;
-                }
-                case BINOMIAL ->
-                    new Windows(redundancy.n(), stratum.loss(), stratum.timeToRepair())
-                        .atLeast(fatal)
-                        .perYear();
-              };
+              * new Windows(redundancy.n(), stratum.loss(), window).atLeast(fatal).perYear();
     }
     return new Estimate(
         loss, "fixed windows; an approximation that misses losses that straddle two windows");
@@ -56,7 +37,7 @@ public record FixedWindow(Count count) implements Model {
     return "window";
   }
 
-  /** Returns the factor by which the Poisson windows are too low. */
+  /** Returns the factor by which the Poisson count of Backblaze's blog post is too low. */
   public static double shortfall(int n, int m) {
     double factor = m + 1;
     for (int i = 1; i <= m; i++) {
@@ -93,8 +74,8 @@ public record FixedWindow(Count count) implements Model {
     /** One row of the script's table. */
     public record Row(int losses, double exactly, double atLeast, double perYear) {}
 
-    public int perYear() {
-      return (int) (HOURS_OF_365_DAYS / JulianYear.hoursIn(window) + 1e-9);
+    public long perYear() {
+      return (long) (HOURS_OF_365_DAYS / JulianYear.hoursIn(window) + 1e-9);
     }
 
     public Row atLeast(int losses) {

@@ -136,9 +136,7 @@ public record Misconception(String name, String argument, String fault, List<Cla
             + ".",
         List.of(
             loss("Poisson, as published", FixedWindow.blogPostPerYear(20, rate, window, 4)),
-            loss(
-                "binomial, as in their script",
-                new FixedWindow(FixedWindow.Count.BINOMIAL).estimate(process).lossPerYear()),
+            loss("binomial, as in their script", new FixedWindow().estimate(process).lossPerYear()),
             loss("exact chain", exact(code, rate, window)),
             loss("closed form", new ClosedForm().estimate(process).lossPerYear())));
   }

@@ -40,21 +40,25 @@ public record Waterfall(List<Step> steps) {
   }
 
   public static Waterfall of(Assumptions assumptions) {
+    return of(assumptions, ExactChain.orClosedForm(assumptions.redundancy()));
+  }
+
+  static Waterfall of(Assumptions assumptions, Model model) {
     var steps = new ArrayList<Step>();
     var with = Assumptions.of(assumptions.redundancy(), assumptions.disks(), assumptions.repair());
-    steps.add(new Step(Cause.INDEPENDENT, exact(with), true));
+    steps.add(new Step(Cause.INDEPENDENT, loss(model, with), true));
 
     boolean queued = assumptions.order() == AssumedRepairOrder.SERIAL;
     with = with.withOrder(assumptions.order(), assumptions.spread());
-    steps.add(new Step(Cause.QUEUE, exact(with), queued));
+    steps.add(new Step(Cause.QUEUE, loss(model, with), queued));
 
     with = with.withBatches(assumptions.batches());
-    steps.add(new Step(Cause.BATCHES, exact(with), !assumptions.batches().none()));
+    steps.add(new Step(Cause.BATCHES, loss(model, with), !assumptions.batches().none()));
 
     with = with.withLatent(assumptions.latent());
-    steps.add(new Step(Cause.LATENT, exact(with), !assumptions.latent().none()));
+    steps.add(new Step(Cause.LATENT, loss(model, with), !assumptions.latent().none()));
 
-    double loss = exact(with.withReadErrors(assumptions.readErrors()));
+    double loss = loss(model, with.withReadErrors(assumptions.readErrors()));
     steps.add(new Step(Cause.READ_ERRORS, loss, !assumptions.readErrors().none()));
 
     for (var added : beyondTheStripe(assumptions)) {
@@ -83,10 +87,8 @@ public record Waterfall(List<Step> steps) {
         new Step(Cause.FLOOR, floor, floor > 0));
   }
 
-  private static double exact(Assumptions assumptions) {
-    return ExactChain.orClosedForm(assumptions.redundancy())
-        .estimate(assumptions.stripe())
-        .lossPerYear();
+  private static double loss(Model model, Assumptions assumptions) {
+    return model.estimate(assumptions.stripe()).lossPerYear();
   }
 
   public Step step(Cause cause) {

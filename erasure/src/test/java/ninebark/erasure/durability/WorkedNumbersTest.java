@@ -110,11 +110,9 @@ class WorkedNumbersTest {
     for (var scheme : List.of("rs:6,2", "17+3", "rs:10,4", "rs:5,4")) {
       var code = (Redundancy.ReedSolomon) Redundancy.parse(scheme);
       var process = StripeProcess.of(code, AFR, Duration.ofHours(6));
-      double window = new FixedWindow(FixedWindow.Count.POISSON).estimate(process).lossPerYear();
+      double window = new FixedWindow().estimate(process).lossPerYear();
       double truth = new ExactChain().estimate(process).lossPerYear();
-      assertThat(truth / window)
-          .as(scheme)
-          .isCloseTo(FixedWindow.shortfall(code.n(), code.m()), withinPercentage(0.5));
+      assertThat(truth / window).as(scheme).isCloseTo(code.m() + 1, withinPercentage(0.5));
     }
   }
 

@@ -52,7 +52,8 @@ final class AssumptionOptions {
       converter = TimeSpanConverter.class,
       description =
           "Mean time from failure to restored shard, detection and queue included (6h). Otherwise"
-              + " it is computed from --detect, --queue, --disk, --peers and --bw.")
+              + " it is computed from --detect, --queue, --disk, --peers and --bw. For drives that"
+              + " are never replaced, give 36500d.")
   private Optional<Duration> repair = Optional.empty();
 
   @Option(

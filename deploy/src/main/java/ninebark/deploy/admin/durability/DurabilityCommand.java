@@ -110,7 +110,7 @@ public final class DurabilityCommand implements Callable<Integer> {
   @Option(
       names = "--method",
       description =
-          "exact (Markov chain), closed (leading term), window (fixed windows, mostly too low), all."
+          "exact (Markov chain), closed (leading term), window (Backblaze's fixed windows, too low), all."
               + " Default: ${DEFAULT-VALUE}.")
   private Method method = Method.exact;
 
@@ -161,7 +161,7 @@ public final class DurabilityCommand implements Callable<Integer> {
     var assumptions = assumed.of(Redundancy.parse(scheme), Optional.empty());
     var claims = new ArrayList<Claim>();
     for (var model : models()) {
-      claims.add(Claim.of(assumptions, model));
+      claims.add(Claim.ofFirstYear(assumptions, model));
     }
     var uploads = firstDay.map(Redundancy::parse);
     var year = uploads.map(code -> firstYear(code, claims.getFirst()));
@@ -198,7 +198,7 @@ public final class DurabilityCommand implements Callable<Integer> {
     }
     var first = assumed.of(uploads, Optional.empty());
     return new FirstYear(
-        Claim.of(first, longTerm.model()).lossPerStripeYear(),
+        Claim.ofFirstYear(first, longTerm.model()).lossPerStripeYear(),
         longTerm.lossPerStripeYear(),
         indexCopies == 0 ? 0 : FirstYear.indexLoss(first, indexCopies, SNAPSHOT_INTERVAL));
   }
@@ -216,8 +216,7 @@ public final class DurabilityCommand implements Callable<Integer> {
   }
 
   private List<Model> models() {
-    return Stream.<Model>of(
-            new ExactChain(), new ClosedForm(), new FixedWindow(FixedWindow.Count.POISSON))
+    return Stream.<Model>of(new ExactChain(), new ClosedForm(), new FixedWindow())
         .filter(model -> method == Method.all || model.method().equals(method.name()))
         .toList();
   }
@@ -303,7 +302,8 @@ public final class DurabilityCommand implements Callable<Integer> {
       var claims = new ArrayList<Claim>();
       for (var name : names) {
         claims.add(
-            Claim.of(compared.of(Redundancy.parse(name), Optional.of("3")), new ExactChain()));
+            Claim.ofFirstYear(
+                compared.of(Redundancy.parse(name), Optional.of("3")), new ExactChain()));
       }
       var out = compare.getOut();
       out.print(

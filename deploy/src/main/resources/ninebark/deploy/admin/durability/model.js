@@ -94,8 +94,8 @@ function exactLoss(code, l, repairTime, isSerial = false) {
   return Math.max(LEAST_LOSS, 1 / years);
 }
 
-/** State elimination over the losses per family, with the local groups sorted. It needs no subtraction. */
-function eliminate(code, l, repairs, isSerial) {
+/** Returns the rates between the states, and from each to the loss. A state is the losses per family, with the local groups sorted. */
+function transitions(code, l, repairs, isSerial) {
   const states = [code.nothingLost], index = new Map([[code.nothingLost.join(), 0]]), rate = [], lost = [];
   const indexOf = (state, family, change) => {
     const changed = state.map((count, f) => f === family ? count + change : count);
@@ -113,6 +113,12 @@ function eliminate(code, l, repairs, isSerial) {
       if (state[f] > 0) add(indexOf(state, f, -1), repairs * state[f] / (isSerial ? sum(state) : 1));
     });
   }
+  return {states, rate, lost};
+}
+
+/** State elimination, which needs no subtraction. */
+function eliminate(code, l, repairs, isSerial) {
+  const {states, rate, lost} = transitions(code, l, repairs, isSerial);
   const dense = rate.map(row => Float64Array.from(states, (_, t) => row[t] ?? 0)), years = states.map(() => 1);
   for (let s = states.length - 1; s > 0; s--) {
     const out = lost[s] + sum(dense[s].subarray(0, s));
@@ -125,6 +131,28 @@ function eliminate(code, l, repairs, isSerial) {
     }
   }
   return lost[0] / years[0];
+}
+
+/** Returns the constant rate that loses a complete stripe within a year as probably as the chain does. See FirstYearChain. */
+function firstYearLoss(code, l, repairTime, isSerial = false) {
+  if (l === 0) return 0;
+  const {rate, lost} = transitions(code, l, 1 / repairTime, isSerial), last = lost.length;
+  const moves = rate.flatMap((row, from) => [...row.map((perYear, to) => [from, to, perYear]).filter(Boolean), [from, last, lost[from]]]);
+  const leaving = [...rate.map((row, s) => sum(row) + lost[s]), 0], jumps = Math.max(...leaving), slices = Math.ceil(jumps / 100), mean = jumps / slices;
+  let shares = leaving.map((_, s) => s ? 0 : 1), loss = 0;
+  for (let slice = 0; slice < slices && loss < 1000; slice++) {
+    const atEnd = leaving.map(() => 0);
+    for (let count = 1, weight = Math.exp(-mean); count < mean + 10 * Math.sqrt(mean) + 30 + 2 * (code.tolerance + 1) / slices; weight *= mean / count++) {
+      shares.forEach((share, s) => atEnd[s] += weight * share);
+      const next = shares.map((share, s) => share * (1 - leaving[s] / jumps));
+      for (const [from, to, perYear] of moves) next[to] += shares[from] * perYear / jumps;
+      shares = next;
+    }
+    const alive = sum(atEnd.slice(0, last));
+    loss += Math.log1p(atEnd[last] / alive);
+    shares = atEnd.map((share, s) => s === last ? 0 : share / alive);
+  }
+  return Math.max(LEAST_LOSS, loss);
 }
 
 const closedForm = (code, l, repairTime) => Math.max(LEAST_LOSS,
@@ -231,7 +259,9 @@ const rebuildTime = (code, a) => SECOND * (a.singleSpare ? a.disk / a.singleSpar
 const timeToRepair = (code, a) => a.repair ?? a.detect + a.queue + rebuildTime(code, a);
 const groupsHolding = (stripes, groups) => stripes === 1 ? 1 : groups * atLeastOnce(1 / groups, stripes);
 const unreadable = a => a.readErrors * 8 * a.shard;
-const independentLoss = (code, a) => exactLoss(code, a.afr, timeToRepair(code, a));
+/** Returns the model for the nines. With repairs of more than two weeks, a year is too short for the rate of the long run. */
+const yearModel = (code, a) => timeToRepair(code, a) > 14 * DAY + SECOND / 2 ? firstYearLoss : exactLoss;
+const independentLoss = (code, a) => yearModel(code, a)(code, a.afr, timeToRepair(code, a));
 
 /** Returns the kinds of stripes, each with its share, the loss rate of its shards and their mean time to repair. */
 function strata(code, a) {
@@ -246,17 +276,17 @@ function strata(code, a) {
 
 function claim(code, a) {
   const isSerial = a.repairOrder === 'serial', layout = evenLayout(code, a.az), all = strata(code, a);
-  const lossOf = kind => exactLoss(code, kind.l, kind.repairTime, isSerial);
+  const by = model => kind => model(code, kind.l, kind.repairTime, isSerial), lossOf = by(yearModel(code, a));
   const over = changed => sum(strata(code, {...a, ...changed}).map(kind => kind.share * lossOf(kind)));
   /** Takes a function of a group's stripes for each kind, and returns their mean. */
   const mean = losses => stripes => sum(all.map((kind, i) => kind.share * losses[i](stripes)));
-  const ofGroup = mean(all.map(lossOf).map((loss, i) => stripes => groupLoss(code, all[i], loss, isSerial, stripes)));
+  const [inTheYear, inTheLongRun] = [lossOf, by(exactLoss)].map(model => mean(all.map(model).map((loss, i) => stripes => groupLoss(code, all[i], loss, isSerial, stripes))));
   const fatal = layout.map(lost => mean(all.map(kind => fatalBeforeRepaired(code, lost, kind, a))));
   const withNodes = a.lostNodes ? mean(all.map(kind => lostWithNodes(code, kind, a))) : () => 0;
   const oneAz = (groups, each) => a.azLossRate * sum(fatal.map(p => atLeastOnce(p(each), groups)));
   const mass = (groups, each) => a.events * atLeastOnce(withNodes(each), groups);
   const devices = over({}), twoAzs = twoAzsPerYear(code, layout, a);
-  const lossOfAny = (stripes, allGroups) => {
+  const lossOfAny = (stripes, allGroups, ofGroup = inTheLongRun) => {
     const groups = groupsHolding(stripes, allGroups), each = stripes / groups;
     return groups * (ofGroup(each) + a.floor) + oneAz(groups, each) + twoAzs + mass(groups, each);
   };
@@ -273,8 +303,8 @@ function claim(code, a) {
     ['software and operators', a.floor > 0, loss += a.floor],
   ].map(([cause, counted, loss]) => ({cause, counted, loss}));
   const fleet = groups => {
-    const perObject = lossOfAny(a.stripes, groups), events = lossOfAny(a.objects * a.stripes, groups);
-    return {perObject, events, objectsPerEvent: events && a.objects * perObject / events, objectsPerYear: a.objects * withinAYear(perObject)};
+    const perObject = lossOfAny(a.stripes, groups, inTheYear), events = lossOfAny(a.objects * a.stripes, groups);
+    return {perObject, events, objectsPerEvent: events && a.objects * lossOfAny(a.stripes, groups) / events, objectsPerYear: a.objects * withinAYear(perObject)};
   };
   return {layout, waterfall, loss, fleet};
 }

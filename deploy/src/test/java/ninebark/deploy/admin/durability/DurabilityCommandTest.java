@@ -167,8 +167,8 @@ class DurabilityCommandTest {
 
   @Test
   void the_error_of_fixed_windows_is_a_factor_above_one_in_its_real_direction() {
-    assertThat(run("--scheme 3x --explain").out()).contains("too high by a factor of 1.5:");
-    assertThat(run("--scheme 17+3 --explain").out()).contains("too low by a factor of 2.91:");
+    assertThat(run("--scheme lrc:12,2,2 --explain").out()).contains("too high by a factor of 1.");
+    assertThat(run("--scheme 17+3 --explain").out()).contains("too low by a factor of 3.98:");
   }
 
   @Test
@@ -261,5 +261,69 @@ class DurabilityCommandTest {
     var again = run("page " + file);
     assertThat(again.exitCode()).isEqualTo(2);
     assertThat(again.err()).contains("expected a new file, found " + file);
+  }
+
+  private static double lossPerStripe(String options) {
+    return run(options + " --json").json().at("/claim/perStripe/lossPerYear").asDouble();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 4.105e-4", "2, 1.500e-7", "3, 3.082e-11", "4, 3.377e-15"})
+  void fixed_windows_reproduce_the_table_that_backblaze_has_published(int m, double published) {
+    var options = "--scheme rs:%d,%d --afr 10 --repair 1d --method ".formatted(6 - m, m);
+    assertThat(lossPerStripe(options + "window") / published).isCloseTo(1, within(0.001));
+    assertThat(lossPerStripe(options + "exact") / published / (m + 1)).isCloseTo(1, within(0.02));
+  }
+
+  /** The pools that the calculator R2-C2 compares, and their classic rates of loss. */
+  @ParameterizedTest
+  @CsvSource({
+    "6+2, 3, 4.269e-7",
+    "9+3, 2, 5.596e-10",
+    "3+1, 6, 3.658e-4",
+    "2x, 12, 1.219e-4",
+    "1x, 24, 0.7310"
+  })
+  void pools_of_zfs_lose_data_as_often_as_the_classic_formula_says(
+      String vdev, int vdevs, double classic) {
+    var json =
+        run("--scheme %s --groups %d --afr 3.046 --repair 2d --json".formatted(vdev, vdevs)).json();
+    assertThat(json.at("/claim/lossEventsPerYear").asDouble() / classic).isCloseTo(1, within(0.01));
+  }
+
+  /** The binomial probabilities, if 3 % of the drives fail within the year. */
+  @ParameterizedTest
+  @CsvSource({"2x, 9e-4", "4+2, 5.044e-4", "9+3, 3.304e-4", "1x, 0.03"})
+  void without_replacements_the_loss_within_a_year_is_the_binomial_probability(
+      String scheme, double binomial) {
+    var options = "--scheme " + scheme + " --afr 3.046 --repair 36500d --groups 1";
+    for (var more :
+        List.of("", " --method window", " --repair-order serial --repair-spread lognormal:1")) {
+      assertThat(-Math.expm1(-lossPerStripe(options + more)) / binomial)
+          .as(more)
+          .isCloseTo(1, within(0.02));
+    }
+  }
+
+  @Test
+  void long_repairs_show_the_first_year_of_the_whole_pool_beside_the_long_run() {
+    assertThat(run("--scheme 2x --afr 3.046 --repair 36500d --groups 12 --explain").out())
+        .contains(
+            "CLAIM  2x: 3.0 nines",
+            "1.83e-2 per year in the long run",
+            "L = 8.97e-4 instead of 1.83e-2")
+        .containsPattern(
+            "whole fleet +1.9 nines, a loss in the first year has the probability 1.07e-2");
+  }
+
+  /** With a repair of T years, rare losses of a mirror are 2 l^2 T (1 - T (1 - e^(-1/T))). */
+  @ParameterizedTest
+  @ValueSource(ints = {15, 60, 365, 3650})
+  void the_first_year_of_a_mirror_follows_its_formula_for_any_long_repair(int days) {
+    double years = days / 365.25;
+    assertThat(
+            lossPerStripe("--scheme 2x --afr 0.01 --repair " + days + "d")
+                / (2e-8 * years * (1 + years * Math.expm1(-1 / years))))
+        .isCloseTo(1, within(0.001));
   }
 }
