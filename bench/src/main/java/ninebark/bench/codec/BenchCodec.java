@@ -51,6 +51,7 @@ import picocli.CommandLine.Spec;
       "  ninebark bench codec --html codecs.html",
       "  ninebark bench codec --scheme 'RS(17,3)' --size 1MiB --cache hot,cold --threads 1,4",
       "  ninebark bench codec --scheme 'RS(12,4)' 'Uniform-LRC(12,3,2)' --erasures 1,2,3 --latex paper",
+      "  ninebark bench codec --scheme 'LRC(12,2,2)' 'RS(12,4)' --erasures 1,4 --no-timing",
       "  ninebark bench codec --library ./libmine.so --coder isa-l --forks 3 --json mine.json",
       "",
       "bench/README.md shows how to add a coder.",
@@ -95,6 +96,12 @@ public final class BenchCodec implements Callable<Integer> {
       description = "${COMPLETION-CANDIDATES}. Default: encode,repair,decode.")
   private List<TimedOperation> operations =
       List.of(TimedOperation.ENCODE, TimedOperation.REPAIR, TimedOperation.DECODE);
+
+  @Option(
+      names = "--no-timing",
+      description =
+          "Time nothing. The coders are checked, and the exact figures of traffic and decodable patterns are reported.")
+  private boolean isUntimed;
 
   @Option(
       names = "--erasures",
@@ -274,7 +281,7 @@ public final class BenchCodec implements Callable<Integer> {
         new CodecPlan(
             coders(shapes),
             shapes,
-            operations.stream().distinct().toList(),
+            isUntimed ? List.of() : operations.stream().distinct().toList(),
             range.orElse(ByteSize.parse("4KiB")).bytes(),
             caches.stream().distinct().toList(),
             Math.clamp(COLD_FACTOR * BenchHost.lastCacheBytes(), MIN_COLD_BYTES, MAX_COLD_BYTES),
@@ -439,7 +446,11 @@ public final class BenchCodec implements Callable<Integer> {
     jars.forEach(text -> option.accept("--jar", List.of(text)));
     libraries.forEach(text -> option.accept("--library", List.of(text)));
     externals.forEach(text -> option.accept("--external", List.of(text)));
-    option.accept("--operation", plan.operations());
+    if (isUntimed) {
+      words.add("--no-timing");
+    } else {
+      option.accept("--operation", plan.operations());
+    }
     if (!erasures.isEmpty()) {
       option.accept("--erasures", erasures);
     }
@@ -448,12 +459,14 @@ public final class BenchCodec implements Callable<Integer> {
     if (plan.operations().contains(TimedOperation.RANGE)) {
       option.accept("--range", List.of(exactSize(plan.rangeBytes())));
     }
-    option.accept("--cache", plan.caches());
-    option.accept("--threads", plan.threadCounts());
-    option.accept("--forks", List.of(forks));
-    option.accept("--iterations", List.of(iterations));
-    option.accept("--time", List.of(time.toMillis() + "ms"));
-    option.accept("--warmup", List.of(warmUp.toMillis() + "ms"));
+    if (!isUntimed) {
+      option.accept("--cache", plan.caches());
+      option.accept("--threads", plan.threadCounts());
+      option.accept("--forks", List.of(forks));
+      option.accept("--iterations", List.of(iterations));
+      option.accept("--time", List.of(time.toMillis() + "ms"));
+      option.accept("--warmup", List.of(warmUp.toMillis() + "ms"));
+    }
     option.accept("--timeout", List.of(timeout.toSeconds() + "s"));
     patterns.ifPresent(count -> option.accept("--patterns", List.of(count)));
     option.accept("--azs", List.of(azCount));

@@ -106,7 +106,8 @@ final class CodecRun {
             new Entrant("memory copy", "", BuiltInCoder.COPY.source()),
             new Shape(1, 0, 1),
             plan.ofMemoryCopy());
-    if (rows.stream().anyMatch(row -> row.outcome instanceof Outcome.Correct)) {
+    if (!plan.operations().isEmpty()
+        && rows.stream().anyMatch(row -> row.outcome instanceof Outcome.Correct)) {
       copy.outcome = new Outcome.Correct(MEMORY_COPY, Batching.NONE);
     }
     var timed = new ArrayList<>(rows);

@@ -1,6 +1,7 @@
 package ninebark.bench.report;
 
 import java.io.Serializable;
+import java.math.RoundingMode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -32,6 +33,9 @@ public record CodeFigures(
     Evidence evidence,
     Optional<Double> updatedParities,
     List<LossFigures> losses) {
+
+  /** More patterns than these are shown only as a share. */
+  private static final double MAX_COUNTED = 1e9;
 
   public CodeFigures {
     // Reports of 0.3.0 have no such list.
@@ -133,19 +137,36 @@ public record CodeFigures(
     return new DecodablePatterns(repairs.size(), decodable).tolerance();
   }
 
-  /** Returns a text such as {@code any 3, 86 % of 4}. */
+  /** Returns a text such as {@code any 3, 86.15 % of 4 (1,568 of 1,820)}. */
   String survives() {
     int any = tolerance();
     if (any == decodable.size()) {
       return "any " + any;
     }
-    // Rounded down, and with more digits near 100, so that it never promises all patterns.
     double share = decodable.get(any);
-    var percent =
-        share < 0.99
-            ? String.valueOf((int) (100 * share))
-            : String.valueOf(Math.floor(10_000 * share) / 100);
-    return "any %d, %s %% of %d".formatted(any, percent, any + 1);
+    var text =
+        "any %d, %s %% of %d"
+            .formatted(
+                any,
+                CodecTable.percent(share, decimalsOfPercent(any + 1), RoundingMode.FLOOR),
+                any + 1);
+    double all = patterns(any + 1);
+    return ninesRestOnSample() || all > MAX_COUNTED
+        ? text
+        : text + String.format(Locale.ROOT, " (%,.0f of %,.0f)", share * all, all);
+  }
+
+  /** Returns the decimals with which a single pattern of so many losses changes a percentage. */
+  int decimalsOfPercent(int lost) {
+    return (int) Math.max(2, Math.ceil(Math.log10(Math.min(patterns(lost), MAX_COUNTED))) - 2);
+  }
+
+  private double patterns(int lost) {
+    double ways = 1;
+    for (int i = 0; i < lost; i++) {
+      ways = ways * Math.max(0, repairs.size() - i) / (i + 1);
+    }
+    return ways;
   }
 
   /** Returns true if the nines assume patterns that were neither decoded nor proven. */

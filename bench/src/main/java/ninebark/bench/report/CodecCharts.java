@@ -151,7 +151,9 @@ final class CodecCharts {
           byCount(
               code.figures(),
               loss -> figure.apply(loss).map(it -> point(Integer.parseInt(loss.lost()), it, code)));
-      series.add(new Series(code.label(), Kind.LINE, style(code), points));
+      // Codes of unequal overhead are often compared, and these axes do not show it.
+      var label = code.label() + ", overhead " + CodecTable.twoDecimals(code.scheme().overhead());
+      series.add(new Series(label, Kind.LINE, style(code), points));
     }
     return lines(name + " by losses", "", "lost shards", unit, series);
   }

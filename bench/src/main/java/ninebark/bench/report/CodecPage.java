@@ -122,7 +122,7 @@ final class CodecPage {
     }
     columns.add(Column.cost("repair traffic", "read per byte", it -> it.figures().traffic()));
     columns.add(Column.cost("cross-AZ", "sent per byte", it -> it.figures().crossAzTraffic()));
-    columns.add(Column.cost("reads", "per repair", it -> it.figures().reads()));
+    columns.add(Column.cost("separate reads", "per repair", it -> it.figures().reads()));
     columns.add(Column.cost("overhead", "stored per byte", it -> it.scheme().overhead()));
     columns.add(new Column("nines", "of durability", "gain", CodecPage::nines));
     add("<h2>Speed, repair traffic, overhead and nines</h2>");
@@ -145,7 +145,7 @@ final class CodecPage {
                             + it.conditions()
                             + ". Coders whose intervals overlap with it are not ranked. ")
                 .orElse("")
-            + report.intervals()
+            + (report.isTimed() ? report.intervals() : "")
             + " Blue: more is better. Orange: less is better. "
             + CodecReport.REPAIRS);
   }
@@ -295,7 +295,9 @@ final class CodecPage {
             + " the bytes that the coder asked for. Where the ranks are proven, the generator"
             + " matrix was recovered from the coder's parities.");
     note(report.assumptions());
-    note("1 GB is 10⁹ bytes. " + CodecReport.COUNTING + " " + report.intervals());
+    if (report.isTimed()) {
+      note("1 GB is 10⁹ bytes. " + CodecReport.COUNTING + " " + report.intervals());
+    }
     add("<h2>To repeat this run</h2>");
     definitions(List.of(report.origin()));
   }

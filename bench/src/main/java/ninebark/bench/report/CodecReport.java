@@ -44,7 +44,7 @@ public record CodecReport(
   public static final String COMMAND = "codec";
 
   static final String REPAIRS =
-      "Repair traffic is the bytes read per repaired byte, and reads are the separate byte ranges."
+      "Repair traffic is the bytes read per repaired byte, and separate reads are its byte ranges."
           + " They and the speed of repair are means over all positions. Ninebark's matrix repairs"
           + " the data shards and the first parity by XOR alone, which makes these repairs cheaper.";
 
@@ -117,8 +117,17 @@ public record CodecReport(
       String failure,
       Optional<CodeFigures> figures,
       List<Speed> speeds) {
+    /** Returns the name that papers use: the scheme, unless the coder has a family of its own. */
+    String code() {
+      return switch (coder) {
+        case "clay" -> scheme.replace("RS(", "Clay(");
+        case "hitchhiker" -> scheme.replace("RS(", "Hitchhiker(");
+        default -> scheme;
+      };
+    }
+
     String label() {
-      return scheme + " " + coder;
+      return code().equals(scheme) ? scheme + " " + coder : code();
     }
 
     Optional<Speed> speed(Setting setting) {
@@ -251,7 +260,13 @@ public record CodecReport(
         codes.add(
             isPlain
                 ? code
-                : new Code(scheme.name + " " + code.coders(), scheme, code.figures, code.rows));
+                : new Code(
+                    code.rows.size() == 1
+                        ? code.rows.getFirst().label()
+                        : scheme.name + " " + code.coders(),
+                    scheme,
+                    code.figures,
+                    code.rows));
       }
     }
     return codes;
@@ -325,12 +340,16 @@ public record CodecReport(
       var own = rows.stream().filter(row -> row.coder.equals(coder)).toList();
       if (own.stream().allMatch(row -> row.status == Status.UNSUPPORTED)) {
         problems.add(coder + ": supports none of these schemes; choose others with --scheme");
-      } else if (own.stream()
-          .allMatch(row -> row.status != Status.FAILED && row.speeds.isEmpty())) {
+      } else if (isTimed()
+          && own.stream().allMatch(row -> row.status != Status.FAILED && row.speeds.isEmpty())) {
         problems.add(coder + ": supports none of these operations and sizes");
       }
     }
     return problems;
+  }
+
+  boolean isTimed() {
+    return !operations.isEmpty();
   }
 
   String machineLine() {
@@ -368,9 +387,9 @@ public record CodecReport(
   List<String> notes() {
     return Stream.of(
             reservations(),
-            List.of(COUNTING, REPAIRS),
+            isTimed() ? List.of(COUNTING, REPAIRS) : List.of(REPAIRS),
             costNotes(),
-            List.of(assumptions, intervals()))
+            isTimed() ? List.of(assumptions, intervals()) : List.of(assumptions))
         .flatMap(List::stream)
         .toList();
   }

@@ -69,14 +69,14 @@ public final class CodecTable {
             .filter(report.settings()::contains)
             .toList();
     var rows = new ArrayList<List<String>>();
-    rows.add(line("scheme", "coder", columns.stream().map(Setting::operation)));
+    rows.add(line("code", "coder", columns.stream().map(Setting::operation)));
     for (var row : report.rows()) {
       if (row.status() == Status.FAILED
           || columns.stream().anyMatch(it -> row.speed(it).isPresent())) {
         var cells =
             columns.stream()
                 .map(it -> row.status() == Status.FAILED ? "FAILED" : cell(row.speed(it)));
-        rows.add(line(row.scheme(), row.coder(), cells));
+        rows.add(line(row.code(), row.coder(), cells));
       }
     }
     var copy = report.memoryCopyAt(shared).map(it -> "; memory copy " + cell(Optional.of(it)));
@@ -94,40 +94,45 @@ public final class CodecTable {
   private static Table losses(CodecReport report) {
     var usual = report.usualSetting();
     var rows = new ArrayList<List<String>>();
-    rows.add(List.of("code", "lost", "% decode", "read", "between AZs", "GB/s"));
+    rows.add(List.of("code", "overhead", "lost", "% decode", "shards read", "between AZs", "GB/s"));
     for (var row : report.correctRows()) {
-      for (var loss : row.figures().orElseThrow().losses()) {
+      var figures = row.figures().orElseThrow();
+      for (var loss : figures.losses()) {
         var setting = usual.map(it -> it.withOperation(LossFigures.operation(loss.lost())));
+        int decimals =
+            loss.isPattern() ? 2 : figures.decimalsOfPercent(Integer.parseInt(loss.lost()));
         rows.add(
             List.of(
                 row.label(),
+                twoDecimals((double) figures.repairs().size() / figures.k()),
                 loss.lost(),
-                loss.knownShare().map(CodecTable::share).orElse("unknown"),
+                loss.knownShare().map(it -> share(it, decimals)).orElse("unknown"),
                 loss.knownTraffic().map(it -> traffic(it, loss)).orElse("-"),
                 loss.knownCrossAzTraffic().map(it -> traffic(it, loss)).orElse("-"),
                 cell(setting.flatMap(row::speed))));
       }
     }
+    if (usual.isEmpty()) {
+      rows.replaceAll(row -> row.subList(0, row.size() - 1));
+    }
     var speed =
         usual.map(it -> ", and its speed with shards of " + it.size() + ", " + it.conditions());
-    return new Table(
-        "losses", "The traffic of a repair in shards" + speed.orElse(""), rows, NAME_COLUMNS);
+    return new Table("losses", "The traffic of a repair in shards" + speed.orElse(""), rows, 1);
   }
 
-  private static String share(MeasuredValue share) {
-    var percent = percent(share.value(), RoundingMode.FLOOR);
+  private static String share(MeasuredValue share, int exactDecimals) {
     return share.isExact()
-        ? percent
+        ? percent(share.value(), exactDecimals, RoundingMode.FLOOR)
         : "%s (%s to %s)"
             .formatted(
-                percent,
-                percent(share.least(), RoundingMode.FLOOR),
-                percent(share.most(), RoundingMode.CEILING));
+                percent(share.value(), 2, RoundingMode.FLOOR),
+                percent(share.least(), 2, RoundingMode.FLOOR),
+                percent(share.most(), 2, RoundingMode.CEILING));
   }
 
   /** A share is rounded down, so that it never promises all patterns. */
-  private static String percent(double share, RoundingMode rounding) {
-    return BigDecimal.valueOf(share).movePointRight(2).setScale(2, rounding).toPlainString();
+  static String percent(double share, int decimals, RoundingMode rounding) {
+    return BigDecimal.valueOf(share).movePointRight(2).setScale(decimals, rounding).toPlainString();
   }
 
   private static String traffic(MeasuredValue traffic, LossFigures loss) {
@@ -209,7 +214,7 @@ public final class CodecTable {
             "repair traffic",
             "of data shards",
             "between AZs",
-            "reads",
+            "separate reads",
             "sub-chunks"));
     for (var code : report.codes()) {
       var figures = code.figures();
@@ -262,7 +267,7 @@ public final class CodecTable {
     return text.toString();
   }
 
-  /** Returns a line for each speed, and for each chosen loss that has no speed. */
+  /** Returns a line for each speed, for each chosen loss without a speed, or else for each code. */
   static String csv(CodecReport report) {
     var lines = new ArrayList<Map<String, Object>>();
     for (var scheme : report.schemes()) {
@@ -278,6 +283,9 @@ public final class CodecTable {
           addSpeed(line, speed, report.operations().get(operation).replaceFirst(".*counts ", ""));
           Optional.ofNullable(losses.get(operation)).ifPresent(it -> addLoss(line, it));
           lines.add(line);
+        }
+        if (!report.isTimed() && losses.isEmpty()) {
+          lines.add(cells(scheme, row, ""));
         }
         row.speeds().forEach(speed -> losses.remove(speed.setting().operation()));
         losses.forEach(

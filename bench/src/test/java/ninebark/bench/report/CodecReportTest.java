@@ -313,7 +313,9 @@ class CodecReportTest {
     assertThat(files)
         .containsKeys(
             "decodable-patterns-by-losses.tex", "speed-of-encode-by-k-4kib-hot-cache-1-thread.tex");
-    assertThat(files.get("table-losses.tex")).contains("RS(6,2) $<$b$>$\"mine\" & 1 & 100.00");
+    assertThat(files.get("table-losses.tex"))
+        .contains("RS(6,2) $<$b$>$\"mine\" & 1.33 & 1 & 100.00");
+    assertThat(files.get("repair-traffic-by-losses.tex")).contains("{RS(6,2), overhead 1.33}");
     assertThat(files.values()).allSatisfy(CodecReportTest::assertRepeatable);
     files.keySet().stream()
         .filter(it -> !it.equals("all.tex"))
@@ -363,5 +365,39 @@ class CodecReportTest {
     assertThat(CodecPage.html(failed())).contains("lost shards {1,2}");
     assertThat(CodecTable.text(failed())).contains("lost shards {1,2}").doesNotContain("9.5");
     assertThat(CodecTable.csv(failed()).lines()).hasSize(1);
+  }
+
+  @Test
+  void clay_and_hitchhiker_have_the_names_of_their_papers() {
+    var report =
+        report(
+            new Row("clay", "RS(6,2)", Status.CORRECT, "", figures(3.5, false), List.of()),
+            new Row("hitchhiker", "RS(6,2)", Status.CORRECT, "", figures(4.5, false), List.of()));
+    assertThat(report.codes())
+        .map(CodecReport.Code::label)
+        .containsExactly("Clay(6,2)", "Hitchhiker(6,2)");
+  }
+
+  @Test
+  void codes_that_differ_in_a_single_pattern_have_different_figures() {
+    var plain = figures(6, false).orElseThrow();
+    var repairs = Collections.nCopies(55, plain.repairs().getFirst());
+    assertThat(List.of(341_053, 341_054))
+        .map(
+            decoded ->
+                new CodeFigures(
+                        48,
+                        1,
+                        1,
+                        repairs,
+                        List.of(1.0, 1.0, 1.0, decoded / 341_055.0),
+                        9,
+                        plain.evidence(),
+                        Optional.empty(),
+                        List.of())
+                    .survives())
+        .containsExactly(
+            "any 3, 99.9994 % of 4 (341,053 of 341,055)",
+            "any 3, 99.9997 % of 4 (341,054 of 341,055)");
   }
 }

@@ -217,7 +217,9 @@ class CodecHarnessIT {
                 + " || echo exit code $?");
     assertThat(text)
         .containsPattern("LRC\\(3,2,0:0,2/1\\) +1.67 +1.60 +1.67 +\\S+ +1.6 +3\n")
-        .contains("any 1, 60 % of 2", "usual: supports none of these schemes", "exit code 1");
+        .contains(
+            "any 1, 60.00 % of 2 (6 of 10)",
+            "usual: supports none of these schemes", "exit code 1");
     assertThat(folder.resolve("plots/nines-by-overhead.svg"))
         .content()
         .contains("--library groups.so");
@@ -244,9 +246,9 @@ class CodecHarnessIT {
     paper("rs:3,3 lrc:4,2,2");
     assertThat(folder.resolve("target/paper/table-losses.tex"))
         .content()
-        .containsPattern("RS\\(3,3\\) table & 3 & 100.00 & 3.00 & [\\d.]+ & [\\d.]+ ")
-        .containsPattern("RS\\(3,3\\) clay & 2 & 100.00 & 2.87 & [\\d.]+ & [\\d.]+ ")
-        .containsPattern("LRC\\(4,2,2\\) mine & 1 & 100.00 & 2.50 & [\\d.]+ & [\\d.]+ ");
+        .containsPattern("RS\\(3,3\\) table & 2.00 & 3 & 100.00 & 3.00 & [\\d.]+ & [\\d.]+ ")
+        .containsPattern("Clay\\(3,3\\) & 2.00 & 2 & 100.00 & 2.87 & [\\d.]+ & [\\d.]+ ")
+        .containsPattern("LRC\\(4,2,2\\) mine & 2.00 & 1 & 100.00 & 2.50 & [\\d.]+ & [\\d.]+ ");
     shell("./ninebark bench report target/run.json --latex again");
     assertThat(folder.resolve("again/repair-traffic-by-losses.tex"))
         .hasSameTextualContentAs(folder.resolve("target/paper/repair-traffic-by-losses.tex"));
@@ -272,9 +274,24 @@ class CodecHarnessIT {
             shell(
                 "./ninebark bench codec --library uneven.so --coder none --scheme rs:1,3 --erased 0,1"
                     + " --operation repair --size 4KiB --warmup 0s --time 1ms --iterations 3 --json a.json"))
-        .containsPattern("4x uneven +\\{0,1} +100.00 +2.00 ");
+        .containsPattern("4x uneven +4.00 +\\{0,1} +100.00 +2.00 ");
     var speed = JsonMapper.shared().readTree(folder.resolve("a.json")).at("/rows/0/speeds/0");
     assertThat(speed.at("/samples/0")).hasSize(12);
+  }
+
+  @Test
+  void without_timing_all_forms_of_the_report_have_the_exact_figures_and_no_speed()
+      throws Exception {
+    assertThat(
+            shell(
+                "./ninebark bench codec --scheme lrc:4,2,1 --coder doubling --erasures 3 --no-timing --size 4KiB"
+                    + " --csv out.csv --html out.html --latex paper --json a.json && ./ninebark bench report a.json"))
+        .containsPattern("LRC\\(4,2,1\\) doubling +1.75 +3 +77.14 +4.00 ")
+        .contains("(27 of 35)", " --no-timing ")
+        .doesNotContain("GB/s", "+-", "FAILED", "Intervals");
+    assertThat(Files.readAllLines(folder.resolve("out.csv"))).hasSize(2);
+    assertThat(folder.resolve("out.html")).content().contains("77.14").doesNotContain("GB/s");
+    assertThat(folder.resolve("paper/table-losses.tex")).content().contains("& 77.14 & 4.00");
   }
 
   @Test
