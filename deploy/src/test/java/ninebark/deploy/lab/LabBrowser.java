@@ -82,15 +82,32 @@ public record LabBrowser(BrowserPage page) implements AutoCloseable {
     }
   }
 
-  /** Clicks on the bits of the missing shard until they show these digits. */
+  /** Clicks on the bits of the missing shards until they show these digits. */
   void enterBits(String digits) throws Exception {
     page.run(
         """
-        document.querySelectorAll('.wanted [data-column]').forEach((bit, column) => {
+        document.querySelectorAll(':is(.wanted, .lost) [data-column]').forEach((bit, column) => {
           for (let clicks = 0; clicks < 2 && bit.textContent !== %s[column]; clicks++) bit.click();
         });
         """
             .formatted(quoted(digits)));
+  }
+
+  /** Types into the first visible field for notes. */
+  void writeNote(String text) throws Exception {
+    page.run(
+        """
+        [...document.querySelectorAll('textarea')].find(one => one.checkVisibility()).focus();
+        document.execCommand('insertText', false, %s);
+        """
+            .formatted(quoted(text)));
+  }
+
+  /** Returns all visible notes in one text. */
+  String notes() throws Exception {
+    return page.run(
+            "return [...document.querySelectorAll('textarea')].filter(one => one.checkVisibility()).map(one => one.value).join('');")
+        .asString();
   }
 
   boolean isVisible(String selector) throws Exception {

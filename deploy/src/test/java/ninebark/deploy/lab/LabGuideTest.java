@@ -14,7 +14,6 @@ import ninebark.erasure.durability.Availability;
 import ninebark.erasure.durability.AzLayout;
 import ninebark.erasure.durability.Figures;
 import ninebark.erasure.durability.JulianYear;
-import ninebark.erasure.durability.Nines;
 import ninebark.erasure.durability.Redundancy;
 import ninebark.storagenode.planner.DurabilityConfig;
 import org.junit.jupiter.api.AfterAll;
@@ -139,6 +138,10 @@ class LabGuideTest {
             .count();
     assertThat(lab.text("parityResult")).contains(fitting + " different", "The data is lost");
     assertThat(lab.isVisible(".wanted")).isFalse();
+    lab.enterBits(bits('B') + bits('A'));
+    assertThat(lab.text("parityResult")).startsWith("Not yet: the marked column has");
+    lab.enterBits(bits('A') + bits('C'));
+    assertThat(lab.text("parityResult")).endsWith("The data is lost. ACT is one of them.");
     exercise.answer(5, fitting);
   }
 
@@ -218,9 +221,9 @@ class LabGuideTest {
         6,
         shown("losses"),
         shown("high"),
-        Nines.ofYearlyLoss(value("high")),
+        shown("proven nines"),
         shown("independent"),
-        Nines.ofYearlyLoss(value("independent")),
+        shown("exact nines"),
         1 / value("independent") / stripes);
   }
 
@@ -362,6 +365,12 @@ class LabGuideTest {
     assertThat(times.find()).isTrue();
     assertThat(minutes - Integer.parseInt(times.group(1))).as("minutes to close").isBetween(3, 10);
     lab.press("Begin, %d minutes".formatted(minutes));
+    var teachersStart = lab.page().run("return location.hash;");
+    lab.go("exercise=5&plan=home");
+    lab.choose("Lesson: %d minutes".formatted(minutes));
+    lab.page().run("await until(() => texts.plan === '%d');".formatted(minutes));
+    assertThat(lab.page().run("return location.hash;")).isEqualTo(teachersStart);
+    assertThat(lab.isVisible("#teachers")).as("a way to the answer sheet").isFalse();
     var questions = new ArrayList<String>();
     for (var next : exercises.split(" ", -1)) {
       if (!questions.isEmpty()) {
@@ -380,7 +389,11 @@ class LabGuideTest {
       questions.addAll(asked);
     }
 
-    lab.press("For teachers", "Worksheet, %d minutes".formatted(minutes));
+    lab.go("view=teacher");
+    lab.press("Worksheet, %d minutes".formatted(minutes));
+    assertThat(lab.text("view-worksheet"))
+        .contains("Lesson: %d minutes".formatted(minutes))
+        .doesNotContain("For teachers");
     assertThat(questionsIn("view-worksheet")).isEqualTo(questions);
     assertThat(lab.isVisible(".answer, .teacher")).isFalse();
     lab.press("For teachers", "Answer sheet, %d minutes".formatted(minutes));
@@ -402,18 +415,17 @@ class LabGuideTest {
   }
 
   @Test
-  void a_prediction_stands_beside_its_answer() throws Exception {
+  void a_prediction_survives_a_reload_and_stands_beside_its_answer_until_it_is_cleared()
+      throws Exception {
     lab.go("exercise=4");
-    lab.page()
-        .run(
-            "[...document.querySelectorAll('textarea')].find(one => one.checkVisibility()).value = 'never';");
+    lab.writeNote("never");
+    lab.page().reload();
     lab.press("Next", "Answers");
-    assertThat(
-            lab.page()
-                .run(
-                    "return [...document.querySelectorAll('textarea')].filter(one => one.checkVisibility()).map(one => one.value).join();")
-                .asString())
-        .isEqualTo("never");
+    assertThat(lab.notes()).isEqualTo("never");
+    lab.page().run("window.confirm = () => true;");
+    lab.press("Clear my notes");
+    lab.page().reload();
+    assertThat(lab.notes()).isEmpty();
   }
 
   @Test

@@ -522,6 +522,12 @@ class LabPageTest {
       assertThat(console.page().run("return window.isPrinted;").asBoolean(false))
           .as("the sandbox allows printing")
           .isTrue();
+      console.go("exercise=4");
+      console.writeNote("never");
+      console.press("Next");
+      console.page().reload();
+      console.press("Answers");
+      assertThat(console.notes()).as("notes in the sandbox, after a reload").isEqualTo("never");
     }
   }
 }

@@ -81,8 +81,8 @@ const clockView = {
       + fact('stripes lost', result('losses', now.losses, number) + ' of 1,000',
         `95% of runs: ${result('fewest', fewest, number)} to ${result('most', most, number)}`)
       + fact('estimate, per year', result('estimate', hasRun ? now.value : 0, value => hasRun ? scientific(value) : '–'),
-        hasRun ? `95%: ${result('low', now.low, scientific)} to ${result('high', now.high, scientific)}` : 'run the clock')
-      + fact('exact, per year', result('independent', exact, scientific), `short formula: ${result('closed form', closedForm(code, l, repairTime), scientific)}`);
+        hasRun ? `95%: ${result('low', now.low, scientific)} to ${result('high', now.high, scientific)}<br>at least ${result('proven nines', now.high, ninesText)} nines` : 'run the clock')
+      + fact('exact, per year', result('independent', exact, scientific), `short formula: ${result('closed form', closedForm(code, l, repairTime), scientific)}<br>${result('exact nines', exact, ninesText)} nines`);
     byId('lastLoss').ariaDisabled = !now.losses;
     const start = Math.min(.1, .001 / exact), end = Math.max(10 * start, clock.now);
     const points = clock.now > start ? logSteps(start, clock.now, 100).map(at => ({at, ...clock.estimate(at)})) : [];

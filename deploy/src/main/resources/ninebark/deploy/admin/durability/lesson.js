@@ -27,9 +27,49 @@ const EXERCISES = [...byId('exercises').content.children].map((source, i) => {
   return {source, steps, title: source.querySelector('h2').textContent, minutes: +source.dataset.minutes, address: source.dataset.address};
 });
 
-/** Returns the address at which an exercise or a case begins. It keeps the plan and the look of the page. */
-const startOf = (address, {plan, theme, projector}) => '#' + addressOf({...readAddress(address).texts, plan, theme, projector});
+/** Returns the address at which an exercise or a case begins. It keeps the look of the page, and the plan unless it names one. */
+const startOf = (address, {plan, theme, projector}) => '#' + addressOf({plan, ...readAddress(address).texts, theme, projector});
 const exerciseAddress = number => `exercise=${number}&${EXERCISES[number - 1].address ?? ''}`;
+
+/** The student's notes, by the number of their question. They stay in the browser until the student clears them. */
+const notes = {
+  KEY: 'ninebark-lab-notes',
+  fields: () => [...document.querySelectorAll('#lesson textarea')],
+
+    all() {
+    return Object.fromEntries(this.fields().filter(field => field.value).map(field => [field.name, field.value]));
+  },
+
+  /** The console opens the page in a sandbox, which has no storage. There, the name of the tab keeps the notes across a reload. */
+  save() {
+    try {
+      localStorage.setItem(this.KEY, JSON.stringify(this.all()));
+    } catch {
+      window.name = JSON.stringify(this.all());
+    }
+  },
+
+  load() {
+    let saved = window.name;
+    try {
+      saved = localStorage.getItem(this.KEY);
+    } catch { /* The name has them. */ }
+    const written = saved?.startsWith('{') ? JSON.parse(saved) : {};
+    this.fields().forEach(field => field.value = written[field.name] ?? '');
+  },
+
+  listen() {
+    this.load();
+    byId('lesson').addEventListener('input', () => this.save());
+    // Another tab with this page has changed them, and this one must not write its older notes over them.
+    addEventListener('storage', () => this.load());
+    byId('clearNotes').addEventListener('click', () => {
+      if (!confirm('Clear your predictions and results of all exercises?')) return;
+      this.fields().forEach(field => field.value = '');
+      this.save();
+    });
+  },
+};
 
 const lesson = {
   /** Shows the current step, if an exercise is open. Returns false if the calculator must be hidden, as it is during a prediction. */
@@ -48,14 +88,14 @@ const lesson = {
     return !!address && step.kind !== 'predict';
   },
 
-  /** The fields keep the student's notes until the page is closed, so that they stand beside the answers. */
+  /** Each question gets a field for the student's note, which later stands beside the answer. */
   build() {
-    byId('lesson').append(...EXERCISES.map(({source, steps}) => {
+    byId('lesson').append(...EXERCISES.map(({source, steps}, i) => {
       const article = source.cloneNode(true);
       article.querySelector('h2').insertAdjacentHTML('afterend', `<nav aria-label="Steps">${steps.map(step => `<a>${step.name}</a>`).join('')}</nav>`);
-      article.querySelectorAll('li').forEach(item => {
+      article.querySelectorAll('li').forEach((item, question) => {
         const purpose = item.className === 'try' ? 'Your result' : 'Your prediction';
-        item.querySelector('.answer').insertAdjacentHTML('beforebegin', `<textarea rows="1" placeholder="${purpose}" aria-label="${purpose}"></textarea>`);
+        item.querySelector('.answer').insertAdjacentHTML('beforebegin', `<textarea name="${i + 1}.${question + 1}" rows="1" placeholder="${purpose}" aria-label="${purpose}"></textarea>`);
       });
       article.insertAdjacentHTML('beforeend', '<a class="next button primary"></a>');
       return article;
@@ -85,7 +125,7 @@ function sheetView(a, texts) {
   const plan = a.plan ?? '45', {name, exercises} = PLANS[plan];
   return `<p class="row unprinted"><button type="button" class="primary" data-print>Print</button></p>` + (a.view === 'answers'
     ? `<h2>How many nines? ${name}: answers</h2>${planTable(plan, texts)}`
-    : `<h2>How many nines? ${name}</h2><p class="name">Name:</p><p>Open the lab's page, press “For teachers”, and then “Begin” under “${name}”. Write your predictions down before you try them,
+    : `<h2>How many nines? ${name}</h2><p class="name">Name:</p><p>Open the lab's page, and choose “Lesson: ${name}” in its menu. Write your predictions down before you try them,
       because a wrong prediction teaches most.</p>${byId('words').querySelector('dl').outerHTML}`)
     + exercises.map(number => EXERCISES[number - 1].source.outerHTML).join('');
 }

@@ -44,6 +44,8 @@ function show() {
   const withoutLook = some => addressOf({...some, view: 'break', plan: '', theme: '', projector: ''});
   byId('case').value = a.exercise ? exerciseAddress(a.exercise) : Object.values(CASES).find(address => withoutLook(readAddress(address).texts) === withoutLook(texts)) ?? '';
   byId('teachers').href = startOf('view=teacher', texts);
+  // The view for teachers links the answer sheets, so a lesson does not offer it.
+  byId('teachers').hidden = !!a.exercise && !!a.plan;
   const isViewShown = lesson.show(a, texts), section = byId('view-' + a.view);
   document.querySelectorAll('section').forEach(one => one.hidden = one !== section || !isViewShown);
   for (const link of byId('views').children) {
@@ -139,6 +141,7 @@ for (const host of document.querySelectorAll('[data-settings]')) {
 }
 const optionGroup = (name, options) => `<optgroup label="${name}">${options.map(([text, address]) => `<option value="${escaped(address)}">${text}</option>`).join('')}</optgroup>`;
 byId('case').innerHTML = '<option value="" disabled>Choose an exercise or a case</option>'
+  + optionGroup('Lessons', Object.entries(PLANS).map(([plan, {name, exercises}]) => [`Lesson: ${name}`, `plan=${plan}&${exerciseAddress(exercises[0])}`]))
   + optionGroup('Exercises', EXERCISES.map(({title}, i) => [title, exerciseAddress(i + 1)])) + optionGroup('Explore on your own', Object.entries(CASES));
 byId('case').addEventListener('change', ({target}) => location.hash = startOf(target.value, texts));
 addEventListener('click', ({target}) => target.matches('[data-print]') && print());
@@ -146,6 +149,7 @@ byId('theme').addEventListener('click', () => change({theme: isDark() ? 'light' 
 byId('projector').addEventListener('click', () => change({projector: texts.projector ? '' : 'yes'}));
 byId('harsh').addEventListener('click', () => change({afr: '40', repair: '30d'}));
 lesson.build();
+notes.listen();
 parityView.listen();
 mapView.listen();
 clockView.listen();

@@ -1,11 +1,15 @@
 // The view "Parity": one stripe of three letters and their XOR, whose missing shard the student computes bit by bit.
 const WORD = 'CAT', BITS = 8;
 
+const shownBits = shard => shard.state === 'ok' ? shard.bits : shard.entered;
+/** Returns the character of a data shard once all its bits are known. A byte that is no visible character gets a dot. */
+const letterOf = shard => shard.isParity || shownBits(shard).includes('?') ? '' : String.fromCharCode(parseInt(shownBits(shard).join(''), 2)).replace(/[^!-~]/, '·');
+
 const parityView = {
   /** The data shards, and then the parity, which is missing until the student has computed it. */
   shards: [...WORD].map(letter => letter.charCodeAt(0)).concat([...WORD].reduce((parity, letter) => parity ^ letter.charCodeAt(0), 0))
-    .map((byte, number) => ({number, bits: [...byte.toString(2).padStart(BITS, '0')], isParity: number === WORD.length, state: number === WORD.length ? 'new' : 'ok'})),
-  entered: Array(BITS).fill('?'),
+    .map((byte, number) => ({number, bits: [...byte.toString(2).padStart(BITS, '0')], isParity: number === WORD.length, state: number === WORD.length ? 'new' : 'ok',
+      entered: Array(BITS).fill('?')})),
 
   /** The shard that can be computed: the only missing one. */
   get wanted() {
@@ -15,7 +19,8 @@ const parityView = {
 
   /** Returns the columns with an odd number of ones, once all bits are entered. */
   wrongColumns() {
-    return this.entered.includes('?') ? [] : upTo(BITS).filter(column => this.entered[column] !== this.wanted.bits[column]);
+    const rows = this.shards.map(shownBits);
+    return rows.flat().includes('?') ? [] : upTo(BITS).filter(column => sum(rows.map(bits => +bits[column])) % 2);
   },
 
   status() {
@@ -23,7 +28,8 @@ const parityView = {
     if (wrong) return ['warn', `Not yet: ${wrong === 1 ? 'the marked column has' : 'the marked columns have'} an odd number of ones.`];
     if (wanted) return ['', `${wanted.state === 'new' ? 'Compute the parity' : `Rebuild shard ${wanted.number}`}: click each ? until it shows the bit that gives its column an even number of ones.`];
     const missing = this.shards.filter(shard => shard.state !== 'ok').length;
-    return missing ? ['bad', `With ${missing} missing shards, ${number(2 ** (BITS * (missing - 1)))} different stripes fit the rest equally well. The data is lost.`]
+    const guess = this.shards.flatMap(shownBits).includes('?') ? 'Click each ? to try one.' : `${this.shards.map(letterOf).join('')} is one of them.`;
+    return missing ? ['bad', `With ${missing} missing shards, ${number(2 ** (BITS * (missing - 1)))} different stripes fit the rest equally well. The data is lost. ${guess}`]
       : ['good', 'The stripe is complete: every column has an even number of ones.'];
   },
 
@@ -32,12 +38,12 @@ const parityView = {
     this.shards.forEach((shard, number) => {
       const row = byId('shards').children[number], isWanted = shard === this.wanted, lose = row.querySelector('[data-lose]');
       row.className = `${shard.isParity ? 'parity' : 'data'} ${isWanted ? 'wanted' : shard.state}`;
-      row.querySelector('.letter').textContent = shard.state === 'ok' ? WORD[number] ?? '' : '';
+      row.querySelector('.letter').textContent = letterOf(shard);
       row.querySelectorAll('[data-column]').forEach((bit, column) => {
-        bit.textContent = isWanted ? this.entered[column] : shard.state === 'ok' ? shard.bits[column] : '✕';
+        bit.textContent = shownBits(shard)[column];
         bit.ariaLabel = `bit ${column + 1} of ${BITS}: ${bit.textContent}${wrong.includes(column) ? ', in a wrong column' : ''}`;
-        bit.ariaDisabled = !isWanted;
-        bit.tabIndex = isWanted ? 0 : -1;
+        bit.ariaDisabled = shard.state === 'ok';
+        bit.tabIndex = shard.state === 'ok' ? -1 : 0;
         bit.classList.toggle('wrong', wrong.includes(column));
       });
       lose.hidden = shard.state === 'new';
@@ -57,13 +63,10 @@ const parityView = {
         // A student who has skipped the first step still gets a stripe that survives one loss.
         if (this.shards.at(-1).state === 'new') this.shards.at(-1).state = 'ok';
         shard.state = shard.state === 'ok' ? 'lost' : 'ok';
-        this.entered.fill('?');
-      } else if (column && shard === this.wanted) {
-        this.entered[column] = this.entered[column] === '0' ? '1' : '0';
-        if (this.entered.join() === shard.bits.join()) {
-          shard.state = 'ok';
-          this.entered.fill('?');
-        }
+        this.shards.forEach(each => each.entered.fill('?'));
+      } else if (column && shard.state !== 'ok') {
+        shard.entered[column] = shard.entered[column] === '0' ? '1' : '0';
+        if (shard === this.wanted && shard.entered.join() === shard.bits.join()) shard.state = 'ok';
       }
       this.draw();
     });
