@@ -216,7 +216,7 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail"
           description: >-
             These requests got a response 5xx, which clients repeat. Run 'ninebark status' for the cause. If it reports
-            none, the access log of the gateways has the error of each request: SlowDown means more load than the memory
+            none, the log of the gateways has examples of the errors: SlowDown means more load than the memory
             for clients allows.
 
       - alert: NinebarkSlow

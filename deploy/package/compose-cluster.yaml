@@ -12,6 +12,8 @@ x-server: &server
   security_opt: ["no-new-privileges:true"]
   # 30 s for running requests, and some for the disks.
   stop_grace_period: 60s
+  # Docker would otherwise keep the whole log.
+  logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
 
 x-environment: &environment
   # The containers recognize each other by this secret. Their certificates and keys follow by themselves.

@@ -6,9 +6,13 @@ x-root-user: &root-user
   MINIO_ROOT_USER: ${MINIO_ROOT_USER:?name the root user of MinIO in the file .env}
   MINIO_ROOT_PASSWORD: ${MINIO_ROOT_PASSWORD:?put the password of that user into the file .env}
 
+# Docker would otherwise keep the whole log.
+x-logging: &logging {driver: json-file, options: {max-size: 10m, max-file: "5"}}
+
 services:
   minio:
     image: ninebark:@VERSION@-minio
+    logging: *logging
     command: server /data
     restart: unless-stopped
     environment: *root-user
@@ -21,6 +25,7 @@ services:
   # MinIO writes to its folder at each start, and applies lifecycle rules there. So it runs on a temporary copy.
   old-minio:
     image: ${MINIO_IMAGE:?name the image of MinIO that you have used so far in the file .env}
+    logging: *logging
     init: true
     environment: *root-user
     networks: [migration]
@@ -41,6 +46,7 @@ services:
 
   migrate:
     image: ninebark:@VERSION@-minio
+    logging: *logging
     init: true
     environment:
       <<: *root-user

@@ -9,6 +9,8 @@ services:
     security_opt: ["no-new-privileges:true"]
     # 30 s for running requests, and some for the disks.
     stop_grace_period: 60s
+    # Docker would otherwise keep the whole log.
+    logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
     ports:
       - "127.0.0.1:9000:9000"
     environment:

@@ -9,7 +9,7 @@
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX, UTC} %-5level %logger{0} [%X{requestId:--}] %replace(%msg){'[\r\n\x1b]', ' '}%n%rEx{8}</pattern>
     </encoder>
   </appender>
-  <appender name="QUEUE" class="ch.qos.logback.classic.AsyncAppender">
+  <appender name="QUEUE" class="ninebark.deploy.process.LogQueue">
     <!-- A slow terminal must not slow requests; below a fifth of room, only warnings and errors are kept. -->
     <queueSize>8192</queueSize>
     <neverBlock>true</neverBlock>
@@ -22,7 +22,8 @@
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX, UTC} %-5level %logger{0} [%X{requestId:--}] %msg%n</pattern>
     </encoder>
   </appender>
-  <logger name="ninebark.access" level="INFO" additivity="false">
+  <!-- The setting 'access-log' turns it on. -->
+  <logger name="ninebark.access" level="OFF" additivity="false">
     <appender-ref ref="ACCESS"/>
   </logger>
 

@@ -234,6 +234,8 @@ durability:
 
 # Format of the log on standard error: text for people, json for log collectors.
 log-format: text
+# Whether that log gets a line for each request, which is about 270 bytes. Limit the size of the log before you turn this on.
+access-log: false
 # The steps of single requests, exported to OpenTelemetry.
 traces:
   # Address of a collector that accepts OTLP over HTTP, such as http://127.0.0.1:4318; null for none.

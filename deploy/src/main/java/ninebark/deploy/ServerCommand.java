@@ -18,6 +18,7 @@ import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.process.AddressFile;
 import ninebark.deploy.process.BackendProcess;
 import ninebark.deploy.process.JsonLines;
+import ninebark.deploy.process.LogQueue;
 import ninebark.deploy.process.ServerLoop;
 import ninebark.deploy.process.ServerProcess;
 import ninebark.deploy.process.ServiceManager;
@@ -371,6 +372,9 @@ final class ServerCommand implements Callable<Integer> {
     var settings = parity.applyTo(minio.configure(file));
     if (json || settings.logFormat() == LogFormat.JSON) {
       JsonLines.use();
+    }
+    if (settings.accessLog()) {
+      LogQueue.enableAccessLog();
     }
     var named = DriveArguments.folders(folders.isEmpty() ? minio.folders() : folders);
     if (!folders.isEmpty()

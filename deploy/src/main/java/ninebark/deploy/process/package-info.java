@@ -12,7 +12,7 @@
  *   <li>{@code Readiness} answers load balancers and has their notice before a stop. {@code
  *       ReadProbe} and {@code WatchedIndex} have the times after which reads and the index count as
  *       stalled. {@code ServiceManager} reports to systemd.
- *   <li>{@code JsonLines} and {@code BatchAppender} write the log.
+ *   <li>{@code LogQueue} limits the log, and {@code JsonLines} and {@code BatchAppender} write it.
  *   <li>{@code SecretFiles} repairs the files with keys, and their shares on the drives.
  * </ul>
  */

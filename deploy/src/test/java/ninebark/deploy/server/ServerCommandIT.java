@@ -3,10 +3,12 @@ package ninebark.deploy.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -20,6 +22,7 @@ import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.core.sync.RequestBody;
 
 /** Starts, messages and stops of {@code ninebark server}. */
@@ -173,7 +176,50 @@ class ServerCommandIT {
       assertThat(ready.body().replaceAll("\\s", "")).isEqualTo("{\"ready\":true,\"reasons\":[]}");
       assertThat(store.page("/status").body()).contains("OK: everything works");
       assertThat(store.stop()).isZero();
-      assertThat(store.log()).contains("PutObject");
+      assertThat(store.log()).doesNotContain("PutObject");
+    }
+  }
+
+  @Test
+  void neither_requests_nor_the_mistakes_of_clients_add_to_the_log() throws Exception {
+    try (var store = StoreProcess.start(folder.resolve("data"), StoreProcess.Options.PLAIN);
+        var s3 = store.client();
+        var stranger =
+            StoreProcess.client(
+                store.endpoint(), AwsBasicCredentials.create("unknown", "unknown"))) {
+      s3.createBucket(r -> r.bucket("files"));
+      int before = store.log().length();
+      for (int i = 0; i < 50; i++) {
+        s3.putObject(r -> r.bucket("files").key("small"), RequestBody.fromString("x"));
+        assertThatThrownBy(() -> s3.headObject(r -> r.bucket("files").key("missing")))
+            .hasMessageContaining("404");
+        assertThatThrownBy(stranger::listBuckets).hasMessageContaining("403");
+        for (var bytes :
+            List.of(
+                "",
+                "GET /wp-admin/%ff/../.env HTTP/1.1\r\nHost: x\r\n\r\n",
+                "\u0016\u0003\u0001 no HTTP\r\n\r\n")) {
+          try (var socket = new Socket(store.endpoint().getHost(), store.endpoint().getPort())) {
+            socket.getOutputStream().write(bytes.getBytes(StandardCharsets.ISO_8859_1));
+          }
+        }
+      }
+      assertThat(store.stop()).isZero();
+      assertThat(store.log().substring(before)).hasSizeLessThan(4000);
+    }
+  }
+
+  @Test
+  void the_access_log_has_a_line_for_each_request_once_it_is_turned_on() throws Exception {
+    var config = Files.writeString(folder.resolve("ninebark.yaml"), "access-log: true\n");
+    try (var store =
+            StoreProcess.start(
+                folder.resolve("data"),
+                StoreProcess.Options.PLAIN.with("--config", config.toString()));
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket("files"));
+      assertThat(store.stop()).isZero();
+      assertThat(store.log()).contains("\"operation\":\"CreateBucket\"");
     }
   }
 

@@ -40,7 +40,7 @@ public final class AccessLog {
   }
 
   /** Kubernetes causes such a request every five seconds, and each would look like a failure. */
-  private static boolean isHealthCheck(AccessRecord accessRecord, Exchange exchange) {
+  static boolean isHealthCheck(AccessRecord accessRecord, Exchange exchange) {
     return accessRecord.bucket.equals(HEALTH_BUCKET)
         && accessRecord.label().equals("GetBucketLocation")
         && (accessRecord.status == 404 || accessRecord.status >= 500)

@@ -47,7 +47,7 @@ public final class RequestFailures {
    *     status says nothing
    */
   public synchronized void record(int status, Optional<Throwable> failure) {
-    if (failure.isPresent() || (status >= 500 && status != NOT_IMPLEMENTED)) {
+    if (failure.isPresent() || isServerError(status)) {
       advance();
       current++;
       long now = nanoClock.getAsLong();
@@ -56,6 +56,10 @@ public final class RequestFailures {
       var text = failure.map(Failures::describe).orElse("responded with status " + status);
       cause = text.substring(0, Math.min(text.length(), MAX_CAUSE_LENGTH));
     }
+  }
+
+  static boolean isServerError(int status) {
+    return status >= 500 && status != NOT_IMPLEMENTED;
   }
 
   /** Returns the recent failures; empty if there are none. */

@@ -11,6 +11,8 @@ import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.trace.Trace;
 import ninebark.storagenode.trace.Tracer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
@@ -18,6 +20,7 @@ import org.slf4j.MDC;
  * audit events, traces, and the last failed and slow requests. Threads: safe.
  */
 public final class RequestRecorder {
+  private static final Logger LOG = LoggerFactory.getLogger(RequestRecorder.class);
   private static final String REQUEST_ID = "requestId";
   private static final String TRACEPARENT = "traceparent";
 
@@ -136,6 +139,17 @@ public final class RequestRecorder {
       // "Not ready" is the right response to a health check during a start.
       if (failure.isPresent() || !exchange.target().path().startsWith("/minio/health/")) {
         failures.record(accessRecord.status, failure);
+        // A failure with an exception was logged where it was caught.
+        if (failure.isEmpty()
+            && RequestFailures.isServerError(accessRecord.status)
+            && !AccessLog.isHealthCheck(accessRecord, exchange)) {
+          LOG.warn(
+              "{} {} got status {} {}",
+              accessRecord.label(),
+              LogText.of(accessRecord.resource()),
+              accessRecord.status,
+              accessRecord.errorCode);
+        }
       }
       traffic.addRequest();
       meters.served(accessRecord, exchange);

@@ -51,6 +51,7 @@ import ninebark.storagenode.units.Amounts;
  * @param metadataCacheBytes cache of all RocksDBs of the process: the index and the disks' lists of
  *     shards; empty to follow the memory of the machine
  * @param logFormat of the log on standard error
+ * @param accessLog true if that log gets a line for each request
  * @param traces export of traces
  * @param classes storage classes by name
  * @param cluster settings of a member of a cluster
@@ -83,6 +84,7 @@ public record NinebarkConfig(
     RebalanceConfig rebalance,
     DurabilityConfig durability,
     LogFormat logFormat,
+    boolean accessLog,
     TracesConfig traces,
     Map<String, StorageClassConfig> classes,
     ClusterConfig cluster) {
@@ -115,6 +117,7 @@ public record NinebarkConfig(
           RebalanceConfig.DEFAULT,
           DurabilityConfig.DEFAULT,
           LogFormat.TEXT,
+          false,
           TracesConfig.DEFAULT,
           StorageClassConfig.DEFAULTS,
           ClusterConfig.DEFAULT);
@@ -244,6 +247,7 @@ public record NinebarkConfig(
         rebalance,
         durability,
         logFormat,
+        accessLog,
         traces,
         classes,
         cluster);
@@ -315,6 +319,7 @@ public record NinebarkConfig(
         rebalance,
         durability,
         logFormat,
+        accessLog,
         traces,
         classes,
         cluster);
