@@ -58,7 +58,7 @@ class AccountCommandTest {
     }
   }
 
-  /** Forwards one request to a store after decoding escaped slashes, as some proxies do. */
+  /** Forwards one request to a store after tidying its path, as Traefik and others do. */
   private static void forward(Socket client, URI store) {
     try (client;
         var server = new Socket(store.getHost(), store.getPort())) {
@@ -71,7 +71,10 @@ class AccountCommandTest {
         head.append((char) next);
       }
       var changed =
-          head.toString().replace("%2F", "/").replaceFirst("\r\n", "\r\nconnection: close\r\n");
+          head.toString()
+              .replace("%2F", "/")
+              .replace("/a/../", "/")
+              .replaceFirst("\r\n", "\r\nconnection: close\r\n");
       server.getOutputStream().write(changed.getBytes(StandardCharsets.ISO_8859_1));
       Thread.startVirtualThread(
           () -> {
@@ -94,7 +97,7 @@ class AccountCommandTest {
         var proxy = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       var direct = store.endpoint();
       assertThat(printed(0, "check", "proxy", "--endpoint", direct.toString(), "--data", "" + data))
-          .doesNotContain("changed");
+          .doesNotContain("changed", "The proxy must");
 
       Thread.startVirtualThread(
           () -> {
@@ -110,6 +113,9 @@ class AccountCommandTest {
       var behind = "http://127.0.0.1:" + proxy.getLocalPort();
       assertThat(printed(1, "check", "proxy", "--endpoint", behind, "--data", "" + data))
           .contains("sent /ninebark-doctor-/a%2Fb, received /ninebark-doctor-/a/b")
+          .containsPattern("dots +changed path")
+          .containsOnlyOnce("http.sanitizePath: false")
+          .doesNotContain("client_max_body_size", "passHostHeader")
           .containsPattern("double slash +ok")
           .containsPattern("upload of 2 MiB +ok")
           .containsPattern("upload in chunks +ok");

@@ -12,8 +12,10 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -54,6 +56,53 @@ public final class ProxyCommand implements Callable<Integer> {
   private static final String TRAILER = "x-amz-checksum-crc32";
 
   private static final int TOO_LARGE = 413;
+
+  /** The settings of common proxies that end a change. */
+  private enum Remedy {
+    HOST(
+        """
+        The proxy must pass on the header Host:
+          nginx    proxy_set_header Host $http_host;
+          Traefik  passHostHeader: true, in the service's loadBalancer
+          Caddy    header_up Host {hostport}, in reverse_proxy
+          Apache   ProxyPreserveHost On
+        """),
+    PATH(
+        """
+        The proxy must pass on the path as it is, or keys such as 'a//b' fail:
+          nginx    no path, not even a slash, after the address in proxy_pass
+          Traefik  entryPoints.NAME.http.sanitizePath: false, in the static configuration
+          Caddy    no handle_path, uri or rewrite before reverse_proxy
+          Apache   nocanon after ProxyPass, AllowEncodedSlashes NoDecode, and MergeSlashes Off
+        """),
+    ESCAPED_SLASH(
+        """
+        The proxy must accept escaped slashes:
+          Traefik  entryPoints.NAME.http.encodedCharacters.allowEncodedSlash: true
+          Apache   AllowEncodedSlashes NoDecode
+        """),
+    UNDERSCORES(
+        """
+        The proxy must pass on headers with an underscore:
+          nginx    ignore_invalid_headers off; in 'server'
+        """),
+    SIZE(
+        """
+        The proxy must not limit the size of uploads:
+          nginx    client_max_body_size 0;
+          Traefik  no middleware 'buffering' with maxRequestBodyBytes
+          Caddy    no max_size in request_body
+          Apache   LimitRequestBody 0
+        """);
+
+    private final String text;
+
+    Remedy(String text) {
+      this.text = text;
+    }
+  }
+
+  private final Set<Remedy> remedies = EnumSet.noneOf(Remedy.class);
 
   @Mixin private GatewayOptions gateway;
   @Spec private CommandSpec spec;
@@ -96,6 +145,7 @@ public final class ProxyCommand implements Callable<Integer> {
     isSound &= checkUploads(table, key);
     var out = spec.commandLine().getOut();
     out.print(table.text());
+    remedies.forEach(remedy -> out.print("\n" + remedy.text));
     out.flush();
     return isSound ? 0 : 1;
   }
@@ -180,11 +230,16 @@ public final class ProxyCommand implements Callable<Integer> {
     try (var server = gateway.connect()) {
       var response = server.send(request, TIMEOUT, HttpResponse.BodyHandlers.ofByteArray());
       if (response.headers().firstValue("x-amz-request-id").isEmpty()) {
+        if (response.statusCode() == TOO_LARGE) {
+          remedies.add(Remedy.SIZE);
+          return Optional.of("status 413: the proxy refuses large uploads");
+        }
+        if (check.target().contains("%2F")
+            && (response.statusCode() == 400 || response.statusCode() == 404)) {
+          remedies.add(Remedy.ESCAPED_SLASH);
+        }
         return Optional.of(
-            response.statusCode() == TOO_LARGE
-                ? "status 413: the proxy refuses large uploads; nginx needs 'client_max_body_size"
-                    + " 0;'"
-                : "status %d from a server that is not Ninebark".formatted(response.statusCode()));
+            "status %d from a server that is not Ninebark".formatted(response.statusCode()));
       }
       if (response.statusCode() < 400 || response.body().length == 0) {
         return Optional.empty();
@@ -212,20 +267,22 @@ public final class ProxyCommand implements Callable<Integer> {
     var changes = new ArrayList<String>();
     compare("method", check.method(), received.get(0), changes);
     int question = check.target().indexOf('?');
-    compare(
+    if (compare(
         "path",
         question < 0 ? check.target() : check.target().substring(0, question),
         received.get(1),
-        changes);
+        changes)) {
+      remedies.add(Remedy.PATH);
+    }
     if (compare(
         "host", "host:" + ClientKey.host(gateway.endpoint()), line("host:", received), changes)) {
-      changes.add("nginx needs 'proxy_set_header Host $http_host;'");
+      remedies.add(Remedy.HOST);
     }
     for (int i = 0; i < check.headers().count(); i++) {
       var name = check.headers().name(i) + ":";
       if (compare("header", name + check.headers().value(i), line(name, received), changes)
           && name.contains("_")) {
-        changes.add("nginx needs 'ignore_invalid_headers off;' in 'server'");
+        remedies.add(Remedy.UNDERSCORES);
       }
     }
     return changes.isEmpty()
