@@ -135,4 +135,9 @@ public record Permissions(List<AttachedPolicy> policies, List<Limit> limits) {
         limits.stream().filter(limit -> limit.kind() == Limit.Kind.SESSION).toList();
     return denial(sessionPolicies, caller, action, resource, request).isEmpty();
   }
+
+  /** Returns false if no resource and no condition could make these policies allow an action. */
+  public boolean mayAllow(String action) {
+    return policies.stream().anyMatch(attached -> attached.policy().mayAllow(action));
+  }
 }

@@ -417,4 +417,13 @@ public record Policy(List<Statement> statements) {
       }
     }
   }
+
+  /** Returns true if a statement allows an action on some resource, under some condition. */
+  boolean mayAllow(String action) {
+    return statements.stream()
+        .anyMatch(
+            each ->
+                each.effect() == Effect.ALLOW
+                    && each.actions().includes(action, ConditionValues.NONE));
+  }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import ninebark.gateway.access.Accounts;
 import ninebark.gateway.access.identities.BuiltInPolicies;
 import ninebark.gateway.access.identities.FederatedLogin;
@@ -62,7 +63,7 @@ final class SessionActions {
     actions.put(FederatedLogin.WITH_PASSWORD, SessionActions::assumeRoleWithLdapIdentity);
     actions.put(
         "GetFederationToken",
-        call -> getFederationToken(call, call.required("Name"), sessionPolicies(call)));
+        call -> getFederationToken(call, call.required("Name"), () -> sessionPolicies(call)));
   }
 
   private static void getCallerIdentity(Call call) {
@@ -152,7 +153,7 @@ final class SessionActions {
     call.optional("Policy").ifPresent(text -> policies.add(minioPolicy(text)));
     policies.addAll(policyArns(call, call.draft().account()));
     if (!policies.isEmpty() && call.caller().holder().userName().isEmpty()) {
-      getFederationToken(call, call.optional("RoleSessionName").orElse("session"), policies);
+      getFederationToken(call, call.optional("RoleSessionName").orElse("session"), () -> policies);
     } else {
       getSessionToken(call, policies);
     }
@@ -343,7 +344,8 @@ final class SessionActions {
    * Issues credentials for a user that IAM does not know. They have the caller's permissions within
    * the policies of the call, and none of them without such policies.
    */
-  private static void getFederationToken(Call call, String userName, List<String> policies) {
+  private static void getFederationToken(
+      Call call, String userName, Supplier<List<String>> policies) {
     var holder = call.caller().holder();
     if (holder.token().isPresent()) {
       throw denied("Cannot call GetFederationToken with session credentials");
@@ -362,7 +364,8 @@ final class SessionActions {
     var row = holder.userName().map(user -> IamResourceFormat.rowName(account, Kind.USER, user));
     write(
         call,
-        session(call, account, row, holder.id(), name, policies, call.tags(), Map.of(), seconds));
+        session(
+            call, account, row, holder.id(), name, policies.get(), call.tags(), Map.of(), seconds));
     call.response()
         .open("FederatedUser")
         .text("FederatedUserId", account + ":" + name)

@@ -52,16 +52,11 @@ final class AccessKeyEndpoints {
   }
 
   private S3Response add(MinioCall call) throws IOException {
+    call.refuseWithoutAny("iam:CreateAccessKey");
     var given = call.secretJson();
     var target = given.path("targetUser").asString("");
     var id = text(given, "accessKey").orElseGet(Ids::accessKey);
     var secret = text(given, "secretKey").orElseGet(Ids::secret);
-    var limits =
-        new KeyLimits(
-            policy(given.path("policy")),
-            expiration(given.path("expiration")),
-            given.path("name").asString(""),
-            text(given, "description").orElse(given.path("comment").asString("")));
     var created =
         call.change(
             minioUsers -> {
@@ -71,6 +66,12 @@ final class AccessKeyEndpoints {
                 throw new IamException(
                     409, "XMinioAdminInvalidAccessKey", "The access key " + id + " is in use.");
               }
+              var limits =
+                  new KeyLimits(
+                      policy(given.path("policy")),
+                      expiration(given.path("expiration")),
+                      given.path("name").asString(""),
+                      text(given, "description").orElse(given.path("comment").asString("")));
               var key = UserKey.of(id, secret, true, call.now(), limits, secrets);
               minioUsers.editOrCreate(owner).keys.add(key);
               return key;
@@ -133,6 +134,7 @@ final class AccessKeyEndpoints {
 
   private S3Response update(MinioCall call) throws IOException {
     var id = call.required("accessKey");
+    call.refuseWithoutAny("iam:UpdateAccessKey", "iam:CreateAccessKey");
     var given = call.secretJson();
     // In IAM, the right to update a key only enables and disables it. A known secret or more rights
     // are those of a new key.

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import ninebark.gateway.access.Authorizer;
 import ninebark.gateway.access.identities.IamException;
 import ninebark.gateway.access.identities.Identities;
@@ -149,6 +150,21 @@ record MinioCall(
       throw new IamException(403, "AccessDenied", "The store belongs to another account.");
     }
     authorize(action.iamName(), "*");
+  }
+
+  /**
+   * Refuses a caller who has none of these rights on any resource. It comes before a document that
+   * names the resource is decrypted and parsed, and does not replace {@link #authorize}.
+   */
+  void refuseWithoutAny(String... actions) {
+    var permissions = caller.holder().permissions();
+    if (permissions.isPresent() && Stream.of(actions).noneMatch(permissions.get()::mayAllow)) {
+      throw new IamException(
+          403,
+          "AccessDenied",
+          "User: %s is not authorized to perform: %s because no identity-based policy allows it"
+              .formatted(caller.caller().arn(), String.join(" or ", actions)));
+    }
   }
 
   /** Returns why the caller lacks a right; empty if the caller has it. */

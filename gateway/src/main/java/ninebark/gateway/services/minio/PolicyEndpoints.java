@@ -80,9 +80,7 @@ final class PolicyEndpoints {
   /** Adds a policy, or replaces the document of an existing one. */
   private static S3Response put(MinioCall call) throws IOException {
     var name = call.required("name");
-    var given = call.json();
-    var document = MinioPolicy.translate(given, _ -> {}).toString();
-    var _ = Policy.parse(PolicyKind.IDENTITY, document);
+
     return call.change(
         minioUsers -> {
           var arn = minioUsers.arn(Kind.POLICY, name);
@@ -92,6 +90,9 @@ final class PolicyEndpoints {
             call.authorize("iam:CreatePolicy", arn);
             minioUsers.draft().add(new ManagedPolicy(), name, call.now());
           }
+          var given = call.json();
+          var document = MinioPolicy.translate(given, _ -> {}).toString();
+          var _ = Policy.parse(PolicyKind.IDENTITY, document);
           var policy = (ManagedPolicy) minioUsers.draft().edit(Kind.POLICY, name);
           policy.replaceDocument(document, given.toString(), call.now());
           return S3Response.ok();
@@ -175,6 +176,8 @@ final class PolicyEndpoints {
   }
 
   private static S3Response changeAttached(MinioCall call, boolean isAttach) throws IOException {
+    var verb = isAttach ? "Attach" : "Detach";
+    call.refuseWithoutAny("iam:" + verb + "UserPolicy", "iam:" + verb + "GroupPolicy");
     var given = call.secretJson();
     var policies = given.path("policies").valueStream().map(each -> each.asString("")).toList();
     var group = given.path("group").asString("");
@@ -184,9 +187,7 @@ final class PolicyEndpoints {
               var user = given.path("user").asString("");
               var target =
                   new Target(call, minioUsers, group.isEmpty() ? user : group, !group.isEmpty());
-              target.authorize(
-                  isAttach ? "Attach" : "Detach",
-                  policies.stream().map(minioUsers::policyArn).toList());
+              target.authorize(verb, policies.stream().map(minioUsers::policyArn).toList());
               var holder = target.edit();
               var changed = new ArrayList<String>();
               for (var policy : policies) {

@@ -83,6 +83,7 @@ final class UserEndpoints {
   /** Adds a user, or changes the secret key and the state of an existing one. */
   private S3Response putUser(MinioCall call) throws IOException {
     var name = call.required("accessKey");
+    call.refuseWithoutAny("iam:CreateUser");
     var given = call.secretJson();
     var secret = given.path("secretKey").asString("");
     boolean isActive = isEnabled(given.path("status").asString(ENABLED));
@@ -154,6 +155,7 @@ final class UserEndpoints {
 
   /** Adds users to a group, which is created if necessary, or removes them or the empty group. */
   private static S3Response updateMembers(MinioCall call) throws IOException {
+    call.refuseWithoutAny("iam:AddUserToGroup", "iam:RemoveUserFromGroup");
     var given = call.json();
     var name = given.path("group").asString("");
     var members = given.path("members").valueStream().map(each -> each.asString("")).toList();

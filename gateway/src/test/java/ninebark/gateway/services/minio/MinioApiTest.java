@@ -444,4 +444,27 @@ class MinioApiTest {
     var older = "set-user-or-group-policy?userOrGroup=oscar&policyName=consoleAdmin";
     assertThat(client("oscar", SECRET).put(ADMIN + older, "").text()).contains("AccessDenied");
   }
+
+  /** A body that is neither encrypted nor JSON would get 400 from the first attempt to read it. */
+  @Test
+  void a_key_without_rights_is_refused_before_its_document_is_read() {
+    addUser("nobody");
+    for (var call :
+        List.of(
+            "PUT add-service-account",
+            "POST update-service-account?accessKey=nobody",
+            "PUT add-user?accessKey=a",
+            "PUT update-group-members",
+            "PUT add-canned-policy?name=a",
+            "POST idp/builtin/policy/attach",
+            "POST idp/builtin/policy/detach",
+            "PUT import-iam",
+            "PUT tier",
+            "PUT set-bucket-quota?bucket=photos",
+            "PUT set-remote-target?bucket=photos")) {
+      var words = call.split(" ", 2);
+      var response = client("nobody", SECRET).send(words[0], ADMIN + words[1], new byte[100]);
+      assertThat(response.status()).as(call).isEqualTo(403);
+    }
+  }
 }
