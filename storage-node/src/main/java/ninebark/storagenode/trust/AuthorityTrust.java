@@ -1,6 +1,8 @@
 package ninebark.storagenode.trust;
 
 import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -23,7 +25,58 @@ import ninebark.storagenode.failure.Failures;
 public final class AuthorityTrust {
   private static final int MAX_FILE_BYTES = 4 << 20;
 
+  /** Room for about twenty certificates. */
+  private static final int MAX_TEXT_CHARS = 32 << 10;
+
+  private static final String BEGIN = "-----BEGIN CERTIFICATE-----";
+
   private AuthorityTrust() {}
+
+  /** Returns the certificates in a file as PEM text for a request, without any key beside them. */
+  public static String text(Path authorities) throws IOException {
+    return Pem.text(Pem.certificates(authorities));
+  }
+
+  /**
+   * Checks the authorities in a request, which must never name a file of the server.
+   *
+   * @throws IllegalArgumentException unless they are certificates in PEM
+   */
+  public static void requireText(String authorities) {
+    var refusal =
+        "authority: expected up to 32 KiB of certificates in PEM, and not the name of a file";
+    if (!authorities.startsWith(BEGIN) || authorities.length() > MAX_TEXT_CHARS) {
+      throw new IllegalArgumentException(refusal);
+    }
+    try {
+      var _ = ofSetting(authorities);
+    } catch (IOException invalid) {
+      throw new IllegalArgumentException(refusal, invalid);
+    }
+  }
+
+  /**
+   * Reads the authorities of a setting. It has either their certificates in PEM, or the name of a
+   * file, if it is from the configuration or if release 0.4.0 has stored it.
+   */
+  public static X509ExtendedTrustManager ofSetting(String authorities) throws IOException {
+    if (authorities.startsWith(BEGIN)) {
+      return parse("authority", authorities.getBytes(StandardCharsets.UTF_8));
+    }
+    // Release 0.4.0 took any name from a request. So a device or a file of the kernel, whose
+    // reading may never end, is not opened, and the error does not reveal which files exist.
+    try {
+      var file =
+          authorities.startsWith("file:") ? Path.of(URI.create(authorities)) : Path.of(authorities);
+      if (Files.isRegularFile(file) && Files.size(file) > 0) {
+        return read(file);
+      }
+    } catch (IOException | IllegalArgumentException _) {
+      // Reported below.
+    }
+    throw new IOException(
+        authorities + ": expected a readable file with up to 4 MiB of certificates in PEM");
+  }
 
   /**
    * Reads the authorities from a file.
@@ -31,7 +84,7 @@ public final class AuthorityTrust {
    * @param authorities their certificates, in PEM
    */
   public static X509ExtendedTrustManager read(Path authorities) throws IOException {
-    // The name may come from a request, and a device or a data file may have no end.
+    // A device or a data file may have no end.
     try (var in = Files.newInputStream(authorities)) {
       var text = in.readNBytes(MAX_FILE_BYTES + 1);
       if (text.length > MAX_FILE_BYTES) {

@@ -9,6 +9,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
+import java.security.cert.CertificateEncodingException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
@@ -81,5 +82,17 @@ final class Pem {
     } catch (GeneralSecurityException unsupported) {
       throw new IOException("cannot encode a certificate", unsupported);
     }
+  }
+
+  static String text(List<X509Certificate> certificates) throws IOException {
+    var text = new StringBuilder();
+    for (var certificate : certificates) {
+      try {
+        text.append(of("CERTIFICATE", certificate.getEncoded()));
+      } catch (CertificateEncodingException invalid) {
+        throw new IOException("cannot encode a certificate", invalid);
+      }
+    }
+    return text.toString();
   }
 }

@@ -18,6 +18,7 @@ import ninebark.gateway.services.admin.AdminEndpoint.Response;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.Index;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.trust.AuthorityTrust;
 import tools.jackson.core.JacksonException;
 
 /**
@@ -30,9 +31,9 @@ import tools.jackson.core.JacksonException;
  *   <li>{@code POST /alerts/test?name=}: sends a test message; without a name, to all receivers
  * </ul>
  *
- * <p>The caller may have stolen its key. So it can name no command, and change no receiver of the
- * configuration. A secret is never returned, nor kept for another address. A receiver that is
- * removed or replaced is told so.
+ * <p>The caller may have stolen its key. So it can name no command and no file, and change no
+ * receiver of the configuration. A secret is never returned, nor kept for another address. A
+ * receiver that is removed or replaced is told so.
  */
 public record AlertEndpoints(Alerter alerter, Index index, SecretBox box) {
   static final String LIST = "/alerts";
@@ -80,6 +81,7 @@ public record AlertEndpoints(Alerter alerter, Index index, SecretBox box) {
     try {
       var receiver = Optional.ofNullable(AdminJson.read(request.document(), ReceiverConfig.class));
       if (receiver.isPresent()) {
+        receiver.get().authority().ifPresent(AuthorityTrust::requireText);
         return receiver.get().kind() == ReceiverConfig.Kind.COMMAND
             ? Response.error(400, "only the configuration file may name a command")
             : change(request, receiver);
@@ -89,6 +91,8 @@ public record AlertEndpoints(Alerter alerter, Index index, SecretBox box) {
       if (invalid.getCause() instanceof IllegalArgumentException reason) {
         refusal = Failures.describe(reason);
       }
+    } catch (IllegalArgumentException invalid) {
+      refusal = Failures.describe(invalid);
     }
     return Response.error(400, refusal);
   }

@@ -12,6 +12,7 @@ import ninebark.deploy.setup.config.ReceiverConfig;
 import ninebark.deploy.setup.config.ReceiverConfig.Kind;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.trust.AuthorityTrust;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -72,7 +73,7 @@ public final class AlertsCommand extends CommandGroup {
               names = "--authority",
               paramLabel = "FILE",
               description =
-                  "PEM file with the authority of the receiver's certificate, with the same path at all gateways (default: the public authorities).")
+                  "PEM file with the authority of the receiver's certificate (default: the public authorities).")
           Optional<Path> authority,
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
@@ -81,7 +82,16 @@ public final class AlertsCommand extends CommandGroup {
     try {
       receiver =
           new ReceiverConfig(
-              chosen, Optional.of(url), to, from, user, read(secret), authority, Optional.empty());
+              chosen,
+              Optional.of(url),
+              to,
+              from,
+              user,
+              read(secret),
+              authority.isPresent()
+                  ? Optional.of(AuthorityTrust.text(authority.get()))
+                  : Optional.empty(),
+              Optional.empty());
     } catch (IllegalArgumentException refused) {
       throw invalid(Failures.describe(refused));
     }

@@ -14,6 +14,7 @@ import ninebark.gateway.events.destination.DestinationConfig;
 import ninebark.gateway.events.notification.EventReplay;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.trust.AuthorityTrust;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -65,8 +66,7 @@ public final class EventsCommand extends CommandGroup {
               names = "--authority",
               paramLabel = "FILE",
               description =
-                  "PEM file with the certificate of the destination's authority, with the same path"
-                      + " at all gateways (default: the public authorities).")
+                  "PEM file with the certificate of the destination's authority (default: the public authorities).")
           Optional<Path> authority,
       @Option(
               names = "--property",
@@ -86,7 +86,9 @@ public final class EventsCommand extends CommandGroup {
               secret.isPresent()
                   ? Optional.of(Files.readString(secret.get()).strip())
                   : Optional.empty(),
-              authority,
+              authority.isPresent()
+                  ? Optional.of(AuthorityTrust.text(authority.get()))
+                  : Optional.empty(),
               Optional.ofNullable(properties).orElse(Map.of()));
     } catch (IllegalArgumentException refused) {
       throw invalid(Failures.describe(refused));

@@ -2,7 +2,6 @@ package ninebark.deploy.setup.config;
 
 import com.google.re2j.Pattern;
 import java.net.URI;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -13,7 +12,8 @@ import java.util.Optional;
  * @param url of the mail or web server; its path may be a secret
  * @param to mail addresses, separated by commas
  * @param secret the password of the user, the token for ntfy, or the key of a webhook's signatures
- * @param authority PEM file with the authority of the server's certificate; empty for public ones
+ * @param authority the authority of the server's certificate, as PEM text or in the configuration
+ *     as a file; empty for public ones
  * @param command a program and its arguments
  */
 public record ReceiverConfig(
@@ -23,7 +23,7 @@ public record ReceiverConfig(
     Optional<String> from,
     Optional<String> user,
     Optional<String> secret,
-    Optional<Path> authority,
+    Optional<String> authority,
     Optional<List<String>> command) {
 
   /** The scheme of a mail server that is reached without TLS. */
@@ -63,7 +63,7 @@ public record ReceiverConfig(
   /** No refusal quotes a value, because any of them may be a misplaced secret. */
   public ReceiverConfig {
     require(kind != null, "kind: expected mail, webhook, ntfy, slack, heartbeat or command");
-    for (var text : List.of(url, to, from, user, secret, authority.map(Path::toString))) {
+    for (var text : List.of(url, to, from, user, secret)) {
       require(text.orElse("").length() <= MAX_LENGTH, "found a value of over 2,000 characters");
     }
     if (kind == Kind.COMMAND) {

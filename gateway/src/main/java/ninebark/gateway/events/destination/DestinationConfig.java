@@ -4,7 +4,6 @@ import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -25,8 +24,8 @@ import ninebark.storagenode.trust.AuthorityTrust;
  * @param topic the place on the server: a Kafka topic, NATS subject, RabbitMQ queue, MQTT topic,
  *     Redis stream or SQS queue
  * @param secret password of the user; for a web server the key of the signatures, or its token
- * @param authority PEM file with the certificate of the authority that the server's certificate is
- *     from; empty for public authorities
+ * @param authority the authority of the server's certificate, as {@link AuthorityTrust#ofSetting}
+ *     takes it; empty for public authorities
  * @param properties the {@link KafkaProperties}; {@code max-records} and {@code authorization} for
  *     a web server
  */
@@ -35,7 +34,7 @@ public record DestinationConfig(
     Optional<String> topic,
     Optional<String> user,
     Optional<String> secret,
-    Optional<Path> authority,
+    Optional<String> authority,
     Map<String, String> properties) {
   /** Passwords have keys of their own, so that logs may contain addresses. */
   private static final Pattern URL =
@@ -177,13 +176,13 @@ public record DestinationConfig(
     return tls(authority);
   }
 
-  /** Works like {@link #tls()}, for the authority in a PEM file or else the public authorities. */
-  public static SSLContext tls(Optional<Path> authority)
+  /** Works like {@link #tls()}, for the given authority or else the public authorities. */
+  public static SSLContext tls(Optional<String> authority)
       throws IOException, GeneralSecurityException {
     var context = SSLContext.getInstance("TLS");
     var trust =
         authority.isPresent()
-            ? AuthorityTrust.read(authority.get())
+            ? AuthorityTrust.ofSetting(authority.get())
             : AuthorityTrust.ofPublicAuthorities();
     context.init(null, new TrustManager[] {new ServerNameTrust(trust)}, null);
     return context;

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import ninebark.gateway.access.StoredDestinations;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.trust.AuthorityTrust;
 import tools.jackson.databind.exc.ValueInstantiationException;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
@@ -146,6 +147,7 @@ public final class Destinations implements AutoCloseable {
   public String add(String name, DestinationConfig config) throws IOException {
     requireName(name);
     requireStored(name);
+    config.authority().ifPresent(AuthorityTrust::requireText);
     stored.setDestination(name, Optional.of(JSON.writeValueAsString(config)));
     return arn(name, config);
   }

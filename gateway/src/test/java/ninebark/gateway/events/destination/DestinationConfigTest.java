@@ -15,6 +15,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import ninebark.gateway.http.TestCertificate;
+import ninebark.storagenode.trust.AuthorityTrust;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -112,7 +113,7 @@ class DestinationConfigTest {
             Optional.of("t"),
             Optional.empty(),
             Optional.empty(),
-            Optional.of(files.certificate()),
+            Optional.of(AuthorityTrust.text(files.certificate())),
             Map.of());
     try (var server =
         server(folder.resolve(certificateHost + ".p12"))
@@ -223,8 +224,8 @@ class DestinationConfigTest {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            Optional.of(large),
+            Optional.of(large.toString()),
             Map.of());
-    assertThatThrownBy(config::tls).hasMessageContaining("more than 4 MiB");
+    assertThatThrownBy(config::tls).hasMessageContaining("up to 4 MiB");
   }
 }

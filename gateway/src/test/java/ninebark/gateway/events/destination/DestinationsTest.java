@@ -4,12 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.access.StoredDestinations;
+import ninebark.gateway.http.TestCertificate;
+import ninebark.storagenode.trust.AuthorityTrust;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 @Tag("gate")
 class DestinationsTest {
@@ -51,5 +57,50 @@ class DestinationsTest {
       destinations.add("old", kafka(Map.of()));
       assertThat(destinations.find(old).orElseThrow()).isNotSameAs(refused);
     }
+  }
+
+  @Test
+  void a_request_names_no_file_but_one_that_an_earlier_release_stored_is_still_read(
+      @TempDir Path folder) throws Exception {
+    var file = TestCertificate.create(folder, "localhost").certificate();
+    var stored = new Stored(new HashMap<>());
+    try (var destinations = new Destinations(Map.of(), stored)) {
+      for (var name :
+          List.of(file.toString(), file.toUri().toString(), "-----BEGIN CERTIFICATE-----")) {
+        assertThatThrownBy(() -> destinations.add("a", webhook(name)))
+            .hasMessageContaining("not the name of a file");
+      }
+      assertThat(stored.destinations()).isEmpty();
+
+      var text = AuthorityTrust.text(file);
+      destinations.add("a", webhook(text));
+      assertThat(destinations.all().getFirst().config().authority()).contains(text);
+
+      stored.setDestination(
+          "a",
+          Optional.of(
+              "{\"url\":\"https://a\",\"authority\":\"%s\",\"properties\":{}}"
+                  .formatted(file.toUri())));
+      assertThat(destinations.all().getFirst().config().tls()).isNotNull();
+    }
+  }
+
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void a_stored_name_opens_no_device_and_does_not_reveal_which_files_exist() {
+    for (var name : List.of("/dev/ptmx", "/proc/kmsg", "/etc/passwd", "/etc", "/missing")) {
+      assertThatThrownBy(webhook(name)::tls)
+          .hasMessage(name + ": expected a readable file with up to 4 MiB of certificates in PEM");
+    }
+  }
+
+  private static DestinationConfig webhook(String authority) {
+    return new DestinationConfig(
+        "https://a",
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.of(authority),
+        Map.of());
   }
 }

@@ -109,7 +109,7 @@ class WebConnectionsTest {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            Optional.of(authority),
+            Optional.of(authority.toString()),
             Map.of())
         .connections(URI.create(url));
   }
