@@ -177,12 +177,28 @@ public final class ProxyCommand implements Callable<Integer> {
     try {
       boolean isSound =
           report(
-              table, sized, problem(sized, at -> request(sized, key, at, new byte[UPLOAD_BYTES])));
-      return report(table, chunked, problem(chunked, at -> requestInChunks(chunked, key, at)))
+              table,
+              sized,
+              uploadProblem(sized, at -> request(sized, key, at, new byte[UPLOAD_BYTES])));
+      return report(table, chunked, uploadProblem(chunked, at -> requestInChunks(chunked, key, at)))
           && isSound;
     } finally {
       var _ = problem(new Check("", "DELETE", bucket + "/upload", Headers.EMPTY), key);
       var _ = problem(new Check("", "DELETE", bucket, Headers.EMPTY), key);
+    }
+  }
+
+  /**
+   * A proxy that refuses the size may close the connection before its response is read. Only then
+   * is the upload announced with 'Expect: 100-continue', because behind Traefik, the JDK's client
+   * sometimes misses the end of such an exchange.
+   */
+  private Optional<String> uploadProblem(Check check, Function<URI, HttpRequest.Builder> request)
+      throws IOException, InterruptedException {
+    try {
+      return problem(check, request);
+    } catch (IOException closed) {
+      return problem(check, at -> request.apply(at).expectContinue(true));
     }
   }
 
@@ -191,9 +207,7 @@ public final class ProxyCommand implements Callable<Integer> {
   }
 
   private static HttpRequest.Builder request(Check check, ClientKey key, URI at, byte[] body) {
-    return key.request("s3", check.method(), target(at, check), check.headers(), body)
-        // A proxy that refuses the size can say so before the body arrives.
-        .expectContinue(body.length > 0);
+    return key.request("s3", check.method(), target(at, check), check.headers(), body);
   }
 
   private static HttpRequest.Builder requestInChunks(Check check, ClientKey key, URI at) {
@@ -208,15 +222,14 @@ public final class ProxyCommand implements Callable<Integer> {
     body.writeBytes(data);
     body.writeBytes(("\r\n0\r\n" + TRAILER + ":" + checksum + "\r\n\r\n").getBytes(US_ASCII));
     return key.request(
-            key.signer("s3"),
-            check.method(),
-            target(at, check),
-            check.headers(),
-            "STREAMING-UNSIGNED-PAYLOAD-TRAILER",
-            // Of unknown length, so that the request has 'Transfer-Encoding: chunked'.
-            HttpRequest.BodyPublishers.ofInputStream(
-                () -> new ByteArrayInputStream(body.toByteArray())))
-        .expectContinue(true);
+        key.signer("s3"),
+        check.method(),
+        target(at, check),
+        check.headers(),
+        "STREAMING-UNSIGNED-PAYLOAD-TRAILER",
+        // Of unknown length, so that the request has 'Transfer-Encoding: chunked'.
+        HttpRequest.BodyPublishers.ofInputStream(
+            () -> new ByteArrayInputStream(body.toByteArray())));
   }
 
   private Optional<String> problem(Check check, ClientKey key)
