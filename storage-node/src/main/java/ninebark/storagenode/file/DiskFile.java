@@ -47,7 +47,8 @@ public interface DiskFile extends Closeable {
 
   /**
    * Frees the blocks of a range, whose content is undefined afterwards. The file keeps its length.
-   * Returns false if the file system cannot do that. May be called beside the writer.
+   * Returns false if the file system cannot do that, or might keep the blocks. May be called beside
+   * the writer.
    */
   boolean punchHole(long from, long to) throws IOException;
 

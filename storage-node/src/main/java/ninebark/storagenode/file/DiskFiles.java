@@ -66,6 +66,14 @@ public interface DiskFiles {
     return Reserve.NONE;
   }
 
+  /** Returns true if the holes that a file already has may still take their space. */
+  default boolean keepsSpaceOfHoles() {
+    return false;
+  }
+
+  /** Waits until the free space reflects all synced writes and deletions, which Btrfs delays. */
+  default void updateFreeSpace() {}
+
   long capacityBytes() throws IOException;
 
   long usableBytes() throws IOException;

@@ -80,6 +80,9 @@ public final class FileBlocks {
 
   /** See {@link DiskFile#punchHole}. */
   public static boolean punchHole(Path path, long from, long to) throws IOException {
+    if (Btrfs.holds(path)) {
+      return false;
+    }
     int error = fallocate(path, PUNCH_HOLE_KEEP_SIZE, from, to);
     if (error != 0 && !UNSUPPORTED.contains(error)) {
       throw new IOException(

@@ -189,7 +189,8 @@ final class RealDiskFile implements DiskFile {
   @Override
   public void preallocate(long length) throws IOException {
     long now = length();
-    if (now < length) {
+    // Btrfs would keep the unused end of an extent even after the file has been shortened.
+    if (now < length && !Btrfs.holds(path)) {
       FileBlocks.allocate(path, now, length);
     }
   }

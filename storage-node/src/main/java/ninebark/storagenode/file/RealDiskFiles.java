@@ -195,6 +195,18 @@ public final class RealDiskFiles implements DiskFiles {
   }
 
   @Override
+  public boolean keepsSpaceOfHoles() {
+    return Btrfs.holds(root);
+  }
+
+  @Override
+  public void updateFreeSpace() {
+    if (Btrfs.holds(root)) {
+      Btrfs.commit(root);
+    }
+  }
+
+  @Override
   public long capacityBytes() throws IOException {
     return fileStore().getTotalSpace();
   }

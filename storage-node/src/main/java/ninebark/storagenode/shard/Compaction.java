@@ -2,6 +2,7 @@ package ninebark.storagenode.shard;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,17 +13,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The fallback for file systems that cannot punch holes. It writes the live shards of the container
- * with the most garbage again, so that the {@link Reclaimer} can delete that container.
+ * The fallback for file systems on which holes free no space. It writes the live shards of the
+ * container with the most garbage again, so that the {@link Reclaimer} can delete that container.
  *
  * <p>Freeing a byte from a container that is half garbage costs one copied byte, and from a fuller
- * one much more. So those are compacted only while the disk has more garbage than free space.
+ * one much more. So those are compacted only while the disk has more garbage than free space, or
+ * when clients have left the disk alone for a moment. Their garbage has then stopped growing, and
+ * an owner who has deleted much expects the space back.
  *
  * <p>Threads: the disk's maintenance.
  */
 final class Compaction {
   private static final Logger LOG = LoggerFactory.getLogger(Compaction.class);
   private static final int CHEAP_GARBAGE_PERCENT = 50;
+  private static final int QUIET_GARBAGE_PERCENT = 25;
+
+  /** Shorter than the time after which a drive spins down, so that none is woken for this. */
+  private static final Duration QUIET_TIME = Duration.ofSeconds(10);
 
   /** The bytes whose copies share a sync. */
   private static final int STEP_BYTES = 4 << 20;
@@ -48,8 +55,10 @@ final class Compaction {
   boolean round(Deadline end) throws IOException {
     if (remaining.isEmpty()) {
       var totals = log.containers().totals();
+      boolean isQuiet = log.timeWithoutClients().compareTo(QUIET_TIME) >= 0;
       if (totals.mostGarbagePercent() == 0
-          || (totals.mostGarbagePercent() < CHEAP_GARBAGE_PERCENT
+          || (totals.mostGarbagePercent()
+                  < (isQuiet ? QUIET_GARBAGE_PERCENT : CHEAP_GARBAGE_PERCENT)
               && totals.reclaimableBytes() <= log.freeBytes())) {
         return false;
       }
@@ -73,6 +82,11 @@ final class Compaction {
       writer.run(() -> log.containers().defer(number));
     }
     return true;
+  }
+
+  /** Returns true if a container is compacted at the latest when the disk is quiet. */
+  boolean isPending() {
+    return log.containers().totals().mostGarbagePercent() >= QUIET_GARBAGE_PERCENT;
   }
 
   /** Returns true if the container that was emptied last still takes its space. */

@@ -3,6 +3,7 @@ package ninebark.storagenode.shard;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -64,6 +65,9 @@ final class ContainerLog {
   /** The growth step of a container on a disk that is nearly empty, or full. */
   private static final long SMALL_STEP_BYTES = 64 << 10;
 
+  /** So many disks may share a file system, so each may use only this part of the room unseen. */
+  private static final int DISKS_PER_FILE_SYSTEM = 16;
+
   private static final ByteBuffer PADDING = ByteBuffer.allocateDirect(RecordFormat.ALIGNMENT);
 
   /**
@@ -84,10 +88,14 @@ final class ContainerLog {
   private volatile Optional<Container> open = Optional.empty();
   private int lastNumber;
 
+  /** The growth of containers that the file system may not have subtracted from its free space. */
+  private long uncountedBytes;
+
   /** The cost of replaying the records that the durable index lacks, in bytes. */
   private long replayCost;
 
   private long flushNanos = System.nanoTime();
+  private volatile long lastClientNanos = System.nanoTime();
 
   /** A position before which the durable index has all records. */
   private LogPosition flushedUpTo = LogPosition.START;
@@ -463,6 +471,9 @@ final class ContainerLog {
           case WriteRequest.Copy copy -> addCopy(copy);
           case WriteRequest.Task _ -> throw new IllegalStateException("a task is not committed");
         }
+        if (!(request instanceof WriteRequest.Copy)) {
+          lastClientNanos = System.nanoTime();
+        }
         requestedBytes += request.bytes();
         completions.add(request.completion());
       } catch (IOException failure) {
@@ -576,7 +587,8 @@ final class ContainerLog {
         return;
       }
       boolean keepsReserve = headroom != Headroom.NONE;
-      long room = freeSpace(keepsReserve ? headroom : Headroom.UPLOAD).orElse(Long.MAX_VALUE);
+      long room =
+          keepsReserve ? currentRoom(headroom) : freeSpace(Headroom.UPLOAD).orElse(Long.MAX_VALUE);
       long step = growthStep(keepsReserve || room > 0 ? containers.totals().liveBytes() : 0);
       long to = (length + step - 1) / step * step;
       if (keepsReserve && room < to - target.preallocated()) {
@@ -586,6 +598,7 @@ final class ContainerLog {
                 .formatted(files.description(), config.reserveBytes()));
       }
       try (var _ = loanFor(!keepsReserve)) {
+        uncountedBytes += to - target.preallocated();
         target.preallocate(to);
       } catch (IOException failure) {
         throw full(failure).orElseThrow(() -> failure);
@@ -655,6 +668,20 @@ final class ContainerLog {
       completions.clear();
       buffers.clear();
     }
+  }
+
+  /**
+   * Returns the room for a write. If the file system counted the recent writes late, they would use
+   * up the reserve, without which compaction cannot free anything.
+   */
+  private long currentRoom(Headroom headroom) {
+    long room = freeSpace(headroom).orElse(Long.MAX_VALUE);
+    if (uncountedBytes <= room / DISKS_PER_FILE_SYSTEM) {
+      return room;
+    }
+    files.updateFreeSpace();
+    uncountedBytes = 0;
+    return freeSpace(headroom).orElse(Long.MAX_VALUE);
   }
 
   /** Returns the step in which the open container grows, so that small stores stay small. */
@@ -835,6 +862,11 @@ final class ContainerLog {
 
   private boolean isRoom(long freeBytes) {
     return freeBytes >= config.preallocationBytes();
+  }
+
+  /** Returns the time since a shard was last appended or erased. Any thread. */
+  Duration timeWithoutClients() {
+    return Duration.ofNanos(System.nanoTime() - lastClientNanos);
   }
 
   /** Returns a number that changes before the bytes of an erased shard do. Any thread. */

@@ -70,13 +70,15 @@ final class ContainerTable {
       this.number = number;
     }
 
-    void set(ContainerStats row) {
+    void set(ContainerStats row, boolean holesTakeSpace) {
+      long freed = holesTakeSpace ? 0 : row.holes().punchedBytes();
+      long kept = row.holes().refusedBytes() + row.holes().punchedBytes() - freed;
       endOffset = Math.toIntExact(row.endOffset());
-      usedBytes = (int) (endOffset - row.holes().punchedBytes());
+      usedBytes = (int) (endOffset - freed);
       liveBytes = (int) row.liveBytes();
-      long percent = 100 * row.holes().refusedBytes() / usedBytes;
+      long percent = 100 * kept / usedBytes;
       garbagePercent = (byte) (percent < MIN_GARBAGE_PERCENT || liveBytes == 0 ? 0 : percent);
-      long garbage = row.erasedBytes() + (garbagePercent > 0 ? row.holes().refusedBytes() : 0);
+      long garbage = row.erasedBytes() + (garbagePercent > 0 ? kept : 0);
       // To a rebuilt index, the holes also count as erased until they have been punched again.
       reclaimableBytes = (int) Math.min(garbage, usedBytes - liveBytes);
     }
@@ -84,6 +86,10 @@ final class ContainerTable {
 
   private final DiskFiles files;
   private final ShardIndex index;
+
+  /** True on Btrfs, where release 0.4.0 has punched holes and counted them as free. */
+  private final boolean holesTakeSpace;
+
   private final Map<Integer, Entry> entries = new ConcurrentHashMap<>();
 
   /** The least recently used first. Guarded by itself. */
@@ -122,6 +128,7 @@ final class ContainerTable {
   ContainerTable(DiskFiles files, ShardIndex index) {
     this.files = files;
     this.index = index;
+    holesTakeSpace = files.keepsSpaceOfHoles();
   }
 
   /** Reads the containers of the index. None of them has a file before {@link #attach}. */
@@ -202,7 +209,7 @@ final class ContainerTable {
       newestNumber = number;
       newestRow = row;
     }
-    change(number, entry -> entry.set(row));
+    change(number, entry -> entry.set(row, holesTakeSpace));
   }
 
   private void change(int number, Consumer<Entry> change) {

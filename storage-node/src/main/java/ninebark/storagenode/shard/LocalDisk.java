@@ -312,7 +312,7 @@ final class LocalDisk implements AutoCloseable {
           open.status().fault().filter(DiskFault.SHORTAGE::equals).orElse(DiskFault.IO_ERROR));
     } else {
       open.setSlow(isSlow(open.fastestRecentWrite()));
-      hasWork = open.maintain();
+      hasWork = open.maintain() || open.awaitsCompaction();
       if ((mayProbe && !isProbedThroughPeer()) || !open.state().isSound()) {
         open.probeIfIdle();
       }

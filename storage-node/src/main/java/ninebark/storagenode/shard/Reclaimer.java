@@ -84,6 +84,9 @@ final class Reclaimer {
 
   private boolean isOutOfTurn;
 
+  /** True if the current round has deleted a container. */
+  private boolean hasDropped;
+
   Reclaimer(
       DiskFiles files, ShardIndex index, ContainerLog log, DiskWriter writer, DiskMetrics metrics) {
     this.files = files;
@@ -115,7 +118,13 @@ final class Reclaimer {
         attempt(step.getKey(), () -> writer.run(step.getValue()));
       }
       writer.run(log::trimPreallocation);
+      if (hasDropped) {
+        // Not on the writer, because uploads need not wait for this.
+        files.updateFreeSpace();
+        writer.run(log::checkSpace);
+      }
     } finally {
+      hasDropped = false;
       lastSteps.clear();
       lock.unlock();
     }
@@ -269,6 +278,7 @@ final class Reclaimer {
     } else if (hasNeededTombstones(number, row)) {
       toRetry.add(number);
     } else if (writer.call(() -> log.drop(number, row))) {
+      hasDropped = true;
       failed.remove(number);
       return true;
     }

@@ -415,6 +415,11 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     return device.maySleep();
   }
 
+  /** Returns true if {@link #maintain} will find work soon, even if nothing changes. */
+  boolean awaitsCompaction() {
+    return compaction.isPending();
+  }
+
   /** Returns true if {@link #maintain} has a reason to use the drive. */
   boolean needsMaintenance() {
     return !state().isSound()
@@ -441,7 +446,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     }
   }
 
-  /** Returns true if erased shards keep their space, because the file system punches no holes. */
+  /** Returns true if erased shards keep their space, because holes would not free it. */
   public boolean lacksHolePunching() {
     return log.containers().totals().mostGarbagePercent() > 0;
   }

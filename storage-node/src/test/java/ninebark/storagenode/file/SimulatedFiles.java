@@ -86,6 +86,7 @@ public final class SimulatedFiles implements DiskFiles {
   private int openCount;
   private boolean isGone;
   private boolean isReadOnly;
+  private boolean keepsSpaceOfHoles;
 
   public SimulatedFiles(Random random) {
     this(new TreeMap<>(), random);
@@ -338,6 +339,17 @@ public final class SimulatedFiles implements DiskFiles {
   /** Loses the folder's mount: names cannot be resolved any more, open files still work. */
   public synchronized void loseMount() {
     isGone = true;
+  }
+
+  /** Lets the holes that exist count as taking their space, and refuses new ones. */
+  public synchronized void behaveLikeBtrfs() {
+    keepsSpaceOfHoles = true;
+    setPunchesHoles(false);
+  }
+
+  @Override
+  public synchronized boolean keepsSpaceOfHoles() {
+    return keepsSpaceOfHoles;
   }
 
   public synchronized void makeReadOnly(boolean readOnly) {

@@ -203,6 +203,27 @@ class ReclaimerTest {
     assertThat(disk.allocatedBytes()).isLessThan(before * 9 / 10);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void the_holes_of_an_earlier_release_on_btrfs_are_freed_by_copying(boolean losesIndex)
+      throws IOException {
+    store(1, 11, BYTES);
+    erase(0, 1, 2, 3, 5, 6, 7, 8);
+    disk.reclaim();
+    assertThat(disk.store.containers()).contains(1, 2);
+    disk.store.close();
+    disk.files.behaveLikeBtrfs();
+    if (losesIndex) {
+      disk.index = new SimulatedIndex();
+    }
+    disk.open();
+    assertThat(disk.store.status().reclaimableBytes()).isGreaterThan(4L * BYTES);
+
+    disk.reclaim();
+    assertThat(disk.store.containers()).doesNotContain(1, 2);
+    assertHoldsOnly(BYTES, 4, 9, 10);
+  }
+
   @Test
   void a_disk_at_rest_changes_no_file_even_after_a_start() throws IOException {
     store(1, 8, BYTES);

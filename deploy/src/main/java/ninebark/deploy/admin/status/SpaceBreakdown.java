@@ -125,6 +125,16 @@ final class SpaceBreakdown {
     inPacks += contents.isSplit ? rest.take(deletedBlobBytes) : 0;
     var unused = new Remainder(sumOfDisks(MachineSpace.Disk::usedBytes) - live);
     long erased = unused.take(sumOfDisks(MachineSpace.Disk::reclaimableBytes));
+    long used = sum(MachineSpace.FileSystem::usedBytes);
+    boolean lacksHoles = disks.values().stream().anyMatch(MachineSpace.Disk::lacksHoles);
+    if (lacksHoles) {
+      // The disks count all holes of release 0.4.0 on Btrfs as erased, although some are free.
+      long files =
+          sum(
+              one ->
+                  one.files().indexBytes() + one.files().auditBytes() + one.files().reserveBytes());
+      erased = Math.clamp(used - live - unused.bytes - files, 0, erased);
+    }
 
     var parts =
         new ArrayList<>(
@@ -140,7 +150,12 @@ final class SpaceBreakdown {
                 new SpaceView.Part("deleted", deleted + deletedParts, deletedNote),
                 new SpaceView.Part(
                     "deleted, in packs", inPacks, "returns when enough of a pack is deleted"),
-                new SpaceView.Part("erased", erased, "about to return to the file system"),
+                new SpaceView.Part(
+                    "erased",
+                    erased,
+                    lacksHoles
+                        ? "returns by copying, at the latest when uploads need it"
+                        : "about to return to the file system"),
                 new SpaceView.Part(
                     "unreferenced", rest.bytes, "being written, or left to the consistency check"),
                 new SpaceView.Part(
@@ -152,7 +167,6 @@ final class SpaceBreakdown {
                     "reserve",
                     sum(one -> one.files().reserveBytes()),
                     "lets the store delete on a full drive")));
-    long used = sum(MachineSpace.FileSystem::usedBytes);
     parts.add(
         new SpaceView.Part(
             "other",
@@ -289,7 +303,7 @@ final class SpaceBreakdown {
             .toList();
     if (!withoutHoles.isEmpty()) {
       notes.add(
-          "The file system at %s%s cannot punch holes, so erased data returns only by copying."
+          "The file system at %s%s cannot punch holes that free space, so erased data returns only by copying."
               .formatted(
                   withoutHoles.getFirst(),
                   withoutHoles.size() > 1 ? " and " + (withoutHoles.size() - 1) + " more" : ""));

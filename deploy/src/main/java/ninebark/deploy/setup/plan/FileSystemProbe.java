@@ -60,7 +60,7 @@ final class FileSystemProbe {
       }
       if (!FileBlocks.punchHole(file, 0, DiskFile.PAGE_BYTES)) {
         LOG.warn(
-            "{}: the file system cannot punch holes, so deleted data returns its space later, and only by copying other data; keep a large store on ext4 or XFS",
+            "{}: the file system cannot punch holes that free space, so deleted data returns its space later, and only by copying other data; keep a large store on ext4 or XFS",
             folder);
       }
       return folder;

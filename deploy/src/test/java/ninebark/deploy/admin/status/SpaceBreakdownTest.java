@@ -50,6 +50,8 @@ class SpaceBreakdownTest {
   private long bytesPerDisk = 100 * MB;
   private int measuredCount = 3;
   private boolean lacksHoles;
+  private long erasedPerDisk;
+  private long freedPerDisk;
 
   @Test
   void leaked_shards_are_neither_objects_nor_deleted_nor_files_of_other_programs() {
@@ -108,6 +110,17 @@ class SpaceBreakdownTest {
   }
 
   @Test
+  void without_holes_only_as_much_is_erased_as_the_file_system_still_holds() {
+    lacksHoles = true;
+    erasedPerDisk = 50 * MB;
+    assertThat(parts()).isEqualTo(Map.of("objects", 200L, "parity", 100L, "erased", 150L));
+    assertThat(view().text()).contains("returns by copying");
+
+    freedPerDisk = 20 * MB;
+    assertThat(parts()).isEqualTo(Map.of("objects", 200L, "parity", 100L, "erased", 90L));
+  }
+
+  @Test
   void the_padding_of_deleted_data_is_no_object() {
     lengths = Map.of();
     garbageBytes = 200 * MB - 3_000;
@@ -147,12 +160,16 @@ class SpaceBreakdownTest {
             .map(
                 place ->
                     new MachineSpace.Disk(
-                        place.disk().toString(), bytesPerDisk, bytesPerDisk, 0, lacksHoles))
+                        place.disk().toString(),
+                        bytesPerDisk + erasedPerDisk,
+                        bytesPerDisk,
+                        erasedPerDisk,
+                        lacksHoles))
             .map(
                 disk ->
                     new MachineSpace.FileSystem(
-                        bytesPerDisk,
-                        bytesPerDisk,
+                        disk.usedBytes(),
+                        disk.usedBytes() - freedPerDisk,
                         0,
                         0,
                         new MachineSpace.OtherFiles(0, 0, 0),
