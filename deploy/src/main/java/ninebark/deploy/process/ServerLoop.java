@@ -48,6 +48,7 @@ public record ServerLoop(
   /** Returns when the server is closed after a signal. */
   public void run(Listener listener) throws IOException, ConfigException, InterruptedException {
     try {
+      Preloading.run();
       var reported = Optional.<Shortage>empty();
       while (!signal.isStopping()) {
         var failure = new FailureHandler();

@@ -36,6 +36,11 @@ public enum Crc {
     };
   }
 
+  /** Loads the native code of CRC64NVME now, and not in the background after its first use. */
+  public static void loadLibrary() {
+    var _ = NativeCrc64.load();
+  }
+
   /** Returns the CRC of {@code bytes}, unsigned in the low 32 or all 64 bits. */
   public long of(MemorySegment bytes) {
     var stream = start();

@@ -45,6 +45,7 @@ final class NativeCrc64 implements Checksum {
   }
 
   static boolean load() {
+    STARTED.set(true);
     try {
       var check = new CRC64NVME();
       check.update("123456789".getBytes(StandardCharsets.US_ASCII));

@@ -3,6 +3,7 @@ package ninebark.storagenode.stripe;
 import com.github.luben.zstd.ZstdCompressCtx;
 import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdException;
+import com.github.luben.zstd.util.Native;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -29,7 +30,7 @@ final class Compressor {
   private final BufferPool buffers;
 
   Compressor(Arena arena) {
-    // zstd's upper bound, computed here so that its library is loaded only when it is used.
+    // zstd's upper bound, computed here so that a store works without its library.
     long maxFrameBytes = FrameTable.FRAME_BYTES + (FrameTable.FRAME_BYTES >> 8) + 64;
     buffers = new BufferPool(arena, maxFrameBytes, BUFFER_COUNT * maxFrameBytes);
   }
@@ -155,6 +156,8 @@ final class Compressor {
 
   private static <T> T load(Supplier<T> made) throws IOException {
     try {
+      // Unlike the initialization of the library's classes, this call can be repeated if it fails.
+      Native.load();
       return made.get();
     } catch (LinkageError missing) {
       throw new IOException(

@@ -628,4 +628,13 @@ public final class StripeStore implements Stripes, AutoCloseable {
   StripeId newStripe(long serial) {
     return orderedPack.orElseGet(() -> new StripeId(clock.millis(), serial));
   }
+
+  /** Loads zstd's native library. If that fails, each use of compression tries again. */
+  public static void loadLibrary() {
+    try {
+      Compressor.decompressor().close();
+    } catch (IOException missing) {
+      LOG.warn("compression does not work at the moment", missing);
+    }
+  }
 }
