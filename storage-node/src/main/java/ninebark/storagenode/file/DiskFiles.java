@@ -16,7 +16,7 @@ public interface DiskFiles {
   /** Returns the folder's name for messages. */
   String description();
 
-  /** Opens an existing file for reading and writing. */
+  /** Opens an existing file for reading and, unless the file system is read-only, for writing. */
   DiskFile open(String name) throws IOException;
 
   /** Returns an existing file that its writer has finished. It is opened when it is used. */
@@ -53,6 +53,11 @@ public interface DiskFiles {
    * Closing the result also closes the files that a failed write has left open.
    */
   Closeable lock(String name) throws IOException;
+
+  /** Returns true if the file system was read-only at {@link #lock}, so the disk is only read. */
+  default boolean isLockedReadOnly() {
+    return false;
+  }
 
   DeviceClass deviceClass();
 

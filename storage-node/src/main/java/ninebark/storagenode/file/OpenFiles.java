@@ -4,7 +4,8 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
-import java.nio.file.OpenOption;
+import java.nio.channels.NonWritableChannelException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashSet;
@@ -21,6 +22,9 @@ import org.slf4j.LoggerFactory;
  */
 final class OpenFiles {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFiles.class);
+
+  /** The C library's message for EROFS. */
+  private static final String READ_ONLY = "Read-only file system";
 
   private final int maxIdle;
 
@@ -41,10 +45,29 @@ final class OpenFiles {
     T apply(FileChannel channel) throws IOException;
   }
 
-  /** Opens a file. The caller uses it until {@link OpenFile#release}. */
-  OpenFile open(Path path, OpenOption... options) throws IOException {
+  /** Returns true if a file could not be opened because its file system is read-only. */
+  static boolean showsReadOnly(IOException refusal) {
+    return refusal instanceof FileSystemException named && READ_ONLY.equals(named.getReason());
+  }
+
+  /** Opens an existing file. The caller uses it until {@link OpenFile#release}. */
+  OpenFile open(Path path) throws IOException {
     var file = new OpenFile(path);
-    file.channel = Optional.of(FileChannel.open(path, options));
+    file.openChannel();
+    file.users = 1;
+    return file;
+  }
+
+  /** Creates a file. The caller uses it until {@link OpenFile#release}. */
+  OpenFile create(Path path) throws IOException {
+    var file = new OpenFile(path);
+    file.channel =
+        Optional.of(
+            FileChannel.open(
+                path,
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.CREATE_NEW));
     file.users = 1;
     return file;
   }
@@ -56,14 +79,7 @@ final class OpenFiles {
 
   private void closeLeastRecentlyUsed() {
     while (idle.size() > maxIdle) {
-      var file = idle.removeFirst();
-      try {
-        file.closeCached();
-        file.closeChannel();
-      } catch (IOException failure) {
-        // The content was synced before the file was released.
-        LOG.debug("{}: could not be closed", file.path, failure);
-      }
+      idle.removeFirst().closeUntilUsed();
     }
   }
 
@@ -73,6 +89,9 @@ final class OpenFiles {
     private Optional<FileChannel> channel = Optional.empty();
     private int users;
     private boolean closed;
+
+    /** Such a channel is not kept while it is idle, because writes may become possible again. */
+    private boolean isReadOnly;
 
     /** Opened by the first ordinary read, because opening a file may wait for the disk. */
     private volatile Optional<CachedFile> cached = Optional.empty();
@@ -88,6 +107,8 @@ final class OpenFiles {
       var open = acquire();
       try {
         return work.apply(open);
+      } catch (NonWritableChannelException _) {
+        throw new FileSystemException(path.toString(), null, READ_ONLY);
       } finally {
         release();
       }
@@ -99,13 +120,25 @@ final class OpenFiles {
           throw new ClosedChannelException();
         }
         if (channel.filter(FileChannel::isOpen).isEmpty()) {
-          channel =
-              Optional.of(
-                  FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE));
+          openChannel();
         }
         idle.remove(this);
         users++;
         return channel.get();
+      }
+    }
+
+    private void openChannel() throws IOException {
+      try {
+        channel =
+            Optional.of(FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE));
+        isReadOnly = false;
+      } catch (IOException refused) {
+        if (!showsReadOnly(refused)) {
+          throw refused;
+        }
+        channel = Optional.of(FileChannel.open(path, StandardOpenOption.READ));
+        isReadOnly = true;
       }
     }
 
@@ -115,6 +148,8 @@ final class OpenFiles {
         if (users == 0) {
           if (closed) {
             closeCached();
+          } else if (isReadOnly) {
+            closeUntilUsed();
           } else {
             idle.add(this);
             closeLeastRecentlyUsed();
@@ -166,6 +201,16 @@ final class OpenFiles {
         return file.read(into, position);
       } finally {
         release();
+      }
+    }
+
+    private void closeUntilUsed() {
+      try {
+        closeCached();
+        closeChannel();
+      } catch (IOException failure) {
+        // The content was synced before the file was released.
+        LOG.debug("{}: could not be closed", path, failure);
       }
     }
 

@@ -8,7 +8,6 @@ import java.nio.file.AccessMode;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -49,6 +48,8 @@ public final class RealDiskFiles implements DiskFiles {
    */
   private volatile DeviceClass deviceClass;
 
+  private volatile boolean isLockedReadOnly;
+
   public RealDiskFiles(Path root) {
     this.root = root;
     reserve = new Reserve(root, RESERVE_PIECES, RESERVE_PIECE_BYTES);
@@ -66,7 +67,8 @@ public final class RealDiskFiles implements DiskFiles {
 
   @Override
   public DiskFile open(String name) throws IOException {
-    return open(name, StandardOpenOption.READ, StandardOpenOption.WRITE);
+    var path = root.resolve(name);
+    return unfinished(path, files.open(path));
   }
 
   @Override
@@ -77,13 +79,12 @@ public final class RealDiskFiles implements DiskFiles {
 
   @Override
   public DiskFile create(String name) throws IOException {
-    return open(
-        name, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
+    var path = root.resolve(name);
+    return unfinished(path, files.create(path));
   }
 
-  private DiskFile open(String name, OpenOption... options) throws IOException {
-    var path = root.resolve(name);
-    var file = new RealDiskFile(path, files.open(path, options), unfinished);
+  private DiskFile unfinished(Path path, OpenFiles.OpenFile open) {
+    var file = new RealDiskFile(path, open, unfinished);
     unfinished.add(file);
     return file;
   }
@@ -139,10 +140,10 @@ public final class RealDiskFiles implements DiskFiles {
 
   @Override
   public Closeable lock(String name) throws IOException {
-    var channel =
-        FileChannel.open(root.resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    var channel = openLock(root.resolve(name));
     try {
-      if (channel.tryLock() != null) {
+      // A channel for reading can only share a lock, which still excludes a process that writes.
+      if (channel.tryLock(0, Long.MAX_VALUE, isLockedReadOnly) != null) {
         return () -> {
           closeUnfinished();
           channel.close();
@@ -157,6 +158,24 @@ public final class RealDiskFiles implements DiskFiles {
     channel.close();
     throw new FolderInUseException(
         root + " is in use by another Ninebark process; stop that process first");
+  }
+
+  private FileChannel openLock(Path path) throws IOException {
+    try {
+      isLockedReadOnly = false;
+      return FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    } catch (IOException refused) {
+      if (!OpenFiles.showsReadOnly(refused) || !Files.exists(path)) {
+        throw refused;
+      }
+      isLockedReadOnly = true;
+      return FileChannel.open(path, StandardOpenOption.READ);
+    }
+  }
+
+  @Override
+  public boolean isLockedReadOnly() {
+    return isLockedReadOnly;
   }
 
   private void closeUnfinished() {

@@ -42,7 +42,8 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code SUSPECT} begins when a write or sync fails, and refuses all records. A successful
  *       {@link #probe} returns to {@code UP} with a new container. If the shard index has failed,
  *       it may lack durable records, so only {@linkplain #needsReopening reopening} the disk helps,
- *       which replays them.
+ *       which replays them. A disk on a read-only file system begins in this state, and is reopened
+ *       when a probe succeeds.
  * </ul>
  *
  * <p>Threads: the disk's writer, unless stated otherwise. Invariant: the index never points to
@@ -109,6 +110,9 @@ final class ContainerLog {
 
   private volatile boolean indexFailed;
 
+  /** Present if the disk is only read. Later records may exist only in the page cache. */
+  private volatile Optional<LogPosition> storedEnd = Optional.empty();
+
   ContainerLog(
       DiskIdentity identity,
       ShardStoreConfig config,
@@ -152,6 +156,12 @@ final class ContainerLog {
     var numbers = containers.withFile();
     int last = numbers.isEmpty() ? 0 : numbers.getLast();
     return new LogPosition(last, containers.endOffset(last));
+  }
+
+  /** Returns a position that the log reaches at least whenever it is opened again. Any thread. */
+  LogPosition durableEnd() {
+    var end = end();
+    return storedEnd.filter(stored -> stored.compareTo(end) < 0).orElse(end);
   }
 
   /** Returns the table of containers, which only this log may change. Any thread. */
@@ -239,6 +249,12 @@ final class ContainerLog {
     for (int number : containers.withoutFile()) {
       recoverMissing(number);
     }
+    if (files.isLockedReadOnly()) {
+      LOG.warn("{}: the file system is read-only, so the disk is only read", files.description());
+      state = DiskState.SUSPECT;
+      fault = Optional.of(DiskFault.READ_ONLY);
+      storedEnd = Optional.of(indexedUpTo);
+    }
     checkSpace();
   }
 
@@ -316,7 +332,7 @@ final class ContainerLog {
       reportDamage(
           name + " cannot be read from " + gap.from() + " to " + gap.to() + "; the region is kept");
     }
-    if (scan.tornBytes() > 0) {
+    if (scan.tornBytes() > 0 && !files.isLockedReadOnly()) {
       metrics.tornBytes.increment((double) scan.tornBytes());
       LOG.info(
           "{}/{}: removed {} unacknowledged bytes that a crash left",
@@ -329,9 +345,9 @@ final class ContainerLog {
 
   private void adopt(int number, DiskFile file, ContainerScan scan, boolean last)
       throws IOException {
-    boolean undamaged = last && scan.damage().isEmpty();
-    boolean staysOpen = undamaged && scan.end() < config.containerBytes();
-    if (undamaged) {
+    boolean isTrimmed = last && scan.damage().isEmpty() && !files.isLockedReadOnly();
+    boolean staysOpen = isTrimmed && scan.end() < config.containerBytes();
+    if (isTrimmed) {
       // The bytes read may have been in the page cache only. They must be synced now, because the
       // next record header declares them durable.
       file.truncate(scan.end());
@@ -817,6 +833,11 @@ final class ContainerLog {
       return;
     }
     device.probe();
+    if (files.isLockedReadOnly()) {
+      // The index was opened only for reading, and lacks the replayed records.
+      indexFailed = true;
+      return;
+    }
     state = DiskState.UP;
     // Before the next step, which a shortage may refuse without making the disk suspect again.
     fault = Optional.empty();

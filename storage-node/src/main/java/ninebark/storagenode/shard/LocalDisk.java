@@ -309,7 +309,10 @@ final class LocalDisk implements AutoCloseable {
       LOG.warn("disk {} at {} is reopened after an error", location.disk(), drive);
       closeStore(
           open,
-          open.status().fault().filter(DiskFault.SHORTAGE::equals).orElse(DiskFault.IO_ERROR));
+          open.status()
+              .fault()
+              .filter(fault -> fault == DiskFault.SHORTAGE || fault == DiskFault.READ_ONLY)
+              .orElse(DiskFault.IO_ERROR));
     } else {
       open.setSlow(isSlow(open.fastestRecentWrite()));
       hasWork = open.maintain() || open.awaitsCompaction();
@@ -353,7 +356,7 @@ final class LocalDisk implements AutoCloseable {
   private void closeStore(ShardStore closing, DiskFault reason) {
     drive = closing.drive();
     var closer = Thread.ofPlatform().name("disk-closer").daemon().unstarted(closing::close);
-    var previous = new PreviousStore(closer, closing.incarnation(), closing.end());
+    var previous = new PreviousStore(closer, closing.incarnation(), closing.durableEnd());
     state = new Offline(statusWith(reason), Optional.of(previous));
     closer.start();
   }

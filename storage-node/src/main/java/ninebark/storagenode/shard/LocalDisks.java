@@ -568,7 +568,11 @@ public final class LocalDisks implements Disks {
     }
     // A device may also be mounted outside the data folder.
     PrivateFolder.restrict(folder);
-    ShardStore.IndexOpener opener = () -> openIndex(index, memory, INDEX_BUFFER_BYTES);
+    ShardStore.IndexOpener opener =
+        () ->
+            files.isLockedReadOnly()
+                ? ReadOnlyShardIndex.open(index, memory, INDEX_BUFFER_BYTES)
+                : openIndex(index, memory, INDEX_BUFFER_BYTES);
     try {
       return ShardStore.open(files, identity, config, opener, registry, progress);
     } catch (ShardIndex.DamagedException damaged) {

@@ -92,6 +92,12 @@ final class RocksShardIndex implements ShardIndex {
    *     and rebuild it
    */
   RocksShardIndex(Path folder, RocksMemory memory, int writeBufferBytes) throws IOException {
+    this(folder, memory, writeBufferBytes, false);
+  }
+
+  /** Opens an index like the other constructor, or an existing one without writing any file. */
+  RocksShardIndex(Path folder, RocksMemory memory, int writeBufferBytes, boolean isReadOnly)
+      throws IOException {
     this.folder = folder;
     description = folder.toString();
     filter = new BloomFilter(10);
@@ -133,9 +139,12 @@ final class RocksShardIndex implements ShardIndex {
       if (RocksManifest.isDamaged(folder)) {
         throw new IOException("the list of files of the index in " + folder + " is damaged");
       }
-      opened = RocksDB.open(options, folder.toString());
+      opened =
+          isReadOnly
+              ? RocksDB.openReadOnly(options, folder.toString())
+              : RocksDB.open(options, folder.toString());
       database = opened;
-      checkVersion();
+      checkVersion(isReadOnly);
     } catch (RocksDBException | IOException failure) {
       if (opened != null) {
         opened.close();
@@ -156,11 +165,11 @@ final class RocksShardIndex implements ShardIndex {
     }
   }
 
-  private void checkVersion() throws RocksDBException, IOException {
+  private void checkVersion(boolean isReadOnly) throws RocksDBException, IOException {
     var found = database.get(VERSION_KEY);
-    if (found == null) {
+    if (found == null && !isReadOnly) {
       database.put(withoutLog, VERSION_KEY, ByteBuffer.allocate(4).putInt(VERSION).array());
-    } else if (ByteBuffer.wrap(found).getInt() != VERSION) {
+    } else if (found != null && ByteBuffer.wrap(found).getInt() != VERSION) {
       throw new FormatVersionException(description, ByteBuffer.wrap(found).getInt(), VERSION);
     }
   }

@@ -249,6 +249,10 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     return log.end();
   }
 
+  LogPosition durableEnd() {
+    return log.durableEnd();
+  }
+
   Duration fastestRecentWrite() {
     return device.fastestRecentWrite();
   }

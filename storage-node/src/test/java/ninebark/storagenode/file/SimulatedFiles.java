@@ -86,6 +86,7 @@ public final class SimulatedFiles implements DiskFiles {
   private int openCount;
   private boolean isGone;
   private boolean isReadOnly;
+  private boolean isLockedReadOnly;
   private boolean keepsSpaceOfHoles;
 
   public SimulatedFiles(Random random) {
@@ -352,6 +353,11 @@ public final class SimulatedFiles implements DiskFiles {
     return keepsSpaceOfHoles;
   }
 
+  @Override
+  public synchronized boolean isLockedReadOnly() {
+    return isLockedReadOnly;
+  }
+
   public synchronized void makeReadOnly(boolean readOnly) {
     isReadOnly = readOnly;
   }
@@ -403,6 +409,7 @@ public final class SimulatedFiles implements DiskFiles {
       throw new IOException("in use");
     }
     locked = true;
+    isLockedReadOnly = isReadOnly;
     return () -> {
       synchronized (this) {
         locked = false;

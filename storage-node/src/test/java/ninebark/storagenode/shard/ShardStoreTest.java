@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -211,6 +212,44 @@ class ShardStoreTest {
     disk.store.maintain();
     assertThat(disk.store.state()).isEqualTo(DiskState.UP);
     assertThat(disk.store.status().fault()).isEmpty();
+    disk.store.close();
+  }
+
+  @Test
+  void a_read_only_disk_lists_and_reads_the_records_that_its_stored_index_lacks()
+      throws IOException {
+    var disk = new SimulatedDisk(22);
+    for (int number = 0; number < 9; number++) {
+      disk.put(number, 12_000);
+    }
+    disk.index.flush();
+    var stored = disk.index.crash(disk.random);
+    disk.store.erase(List.of(SimulatedDisk.key(0), SimulatedDisk.key(3), SimulatedDisk.key(4)));
+    disk.put(9, 12_000);
+    disk.put(10, 12_000);
+    var expected = disk.store.list(Optional.empty(), 100);
+    disk.store.close();
+
+    disk.files.makeReadOnly(true);
+    int operations = disk.files.operations();
+    var index = new ReadOnlyShardIndex(Path.of("index"), stored);
+    disk.store =
+        ShardStore.open(
+            disk.files, SimulatedDisk.IDENTITY, disk.config, () -> index, disk.registry);
+    disk.store.maintain();
+    assertThat(disk.store.status().fault()).contains(DiskFault.READ_ONLY);
+    assertThat(disk.store.list(Optional.empty(), 2)).isEqualTo(expected.subList(0, 2));
+    assertThat(disk.store.list(Optional.of(expected.get(1).key()), 100))
+        .isEqualTo(expected.subList(2, 8));
+    assertThat(disk.get(10, 0, 12_000)).isEqualTo(SimulatedDisk.content(10, 12_000));
+    assertThatThrownBy(() -> disk.get(3, 0, 12_000)).isInstanceOf(ShardMissingException.class);
+    assertThatThrownBy(() -> disk.put(11, 100)).isInstanceOf(IOException.class);
+    assertThat(disk.files.operations()).isEqualTo(operations);
+    assertThat(disk.store.durableEnd()).isEqualTo(stored.indexedUpTo());
+
+    disk.files.makeReadOnly(false);
+    disk.store.maintain();
+    assertThat(disk.store.needsReopening()).isTrue();
     disk.store.close();
   }
 

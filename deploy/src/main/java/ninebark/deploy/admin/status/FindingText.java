@@ -594,7 +594,9 @@ public enum FindingText {
           "give the folder to the server's user, for an installed service: 'sudo chown ninebark: %s'"
                   .formatted(folder)
               + orReplace;
-      case READ_ONLY -> "check the kernel log, then mount it writable" + orReplace;
+      case READ_ONLY ->
+          "check the kernel log; before you unmount it, release it with %s; then replace it, or mount it writable and run 'ninebark disk replace %s --keep'"
+              .formatted(replace, disk);
       case IO_ERROR, STALLED, SLOW -> "check the device and its cables" + orReplace;
     };
   }
