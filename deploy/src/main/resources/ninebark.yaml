@@ -85,6 +85,12 @@ gateway:
     s3: null
     # For the console and the rest of the admin address, such as /admin; null for none.
     console: null
+  # Protection of people who open the store in a browser, see deploy/docs/start/CONSOLE.md.
+  browsers:
+    # Pages from the S3 endpoint run without cookies, storage and service workers. Turn it off only if you trust everyone who can upload.
+    sandbox-pages: true
+    # Public host names under which a proxy or a browser on this machine opens the console without HTTPS: [nas.example.org].
+    console-hosts: []
   # Limits of single requests.
   limits:
     # Region name that clients see.

@@ -48,9 +48,14 @@ async function pollsOf(addresses) {
 
 const labelOf = control => (control.ariaLabel ?? control.textContent) || control.parentElement.textContent;
 
+// A download becomes a request whose status can be seen.
+HTMLAnchorElement.prototype.click = function () {
+  if (this.download) fetch(this.href);
+  else HTMLElement.prototype.click.call(this);
+};
+
 async function press(control) {
-  if (control.download) await fetch(control.href);
-  else control.click();
+  control.click();
   await settle();
 }
 
@@ -64,7 +69,7 @@ async function pressAll(addresses) {
     const idOf = control => `${control.closest('section')?.querySelector('h2')?.textContent} ${labelOf(control)}`;
     for (;;) {
       await open(address);
-      const controls = [...document.querySelectorAll('main :is(button, a[download], [type=checkbox]):not(:disabled, .disk ~ .disk, .titles button, [role=listitem] *, form input)')]
+      const controls = [...document.querySelectorAll('main :is(button, [type=checkbox]):not(:disabled, .disk ~ .disk, .titles button, [role=listitem] *, form input)')]
         .filter(one => !tried.has(idOf(one)));
       const control = controls.find(one => !labelOf(one).startsWith('Delete')) ?? controls[0];
       if (!control) break;
@@ -74,7 +79,7 @@ async function pressAll(addresses) {
       requests = [];
       await press(control);
       const form = document.querySelector('dialog, form:has(textarea)');
-      const submit = form?.querySelector('footer button:last-child, a[download]');
+      const submit = form?.querySelector('footer button:last-child') ?? [...form?.querySelectorAll('.choices button') ?? []].find(one => labelOf(one) === 'Download');
       if (submit) {
         for (const field of form.querySelectorAll('input[name=name]')) field.value = `name-${Date.now()}`;
         for (const box of form.querySelectorAll('[type=checkbox][name]')) box.checked = true;
@@ -82,7 +87,7 @@ async function pressAll(addresses) {
       }
       const denied = requests.filter(one => [403, 409].includes(one.status));
       const shown = failures().filter(one => !before.includes(one)).map(one => one.textContent);
-      if (shown.some(text => text.includes('not authorized')) || (denied.length > 0 && (shown.length > 0 || (submit ?? control).download))) {
+      if (shown.some(text => text.includes('not authorized')) || (denied.length > 0 && (shown.length > 0 || labelOf(submit ?? control) === 'Download'))) {
         refused.push(`${address}, ${pressed.at(-1)}: ${shown} ${denied.map(one => one.line)}`);
       }
       document.querySelector('dialog [aria-label=Close]')?.click();

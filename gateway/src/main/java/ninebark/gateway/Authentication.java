@@ -8,6 +8,7 @@ import ninebark.gateway.access.sigv2.LegacyStringToSign;
 import ninebark.gateway.access.sigv2.LegacyVerifier;
 import ninebark.gateway.access.sigv4.AccessKeys;
 import ninebark.gateway.access.sigv4.PayloadMode;
+import ninebark.gateway.access.sigv4.ShownRequest;
 import ninebark.gateway.access.sigv4.SignatureVerifier;
 import ninebark.gateway.access.sigv4.VerifiedSignature;
 import ninebark.gateway.http.Exchange;
@@ -76,7 +77,7 @@ record Authentication(
       throw S3Error.invalidArgument(
           "Only one auth mechanism allowed; a form is signed by its fields",
           "Authorization",
-          exchange.headers().first("authorization").orElse(""));
+          ShownRequest.HIDDEN);
     }
   }
 

@@ -20,6 +20,7 @@ import ninebark.gateway.events.notification.Notifications;
 import ninebark.gateway.http.ClientMemory;
 import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.http.HttpService;
+import ninebark.gateway.http.KnownHosts;
 import ninebark.gateway.http.PathPrefixes;
 import ninebark.gateway.http.ServerCertificates;
 import ninebark.gateway.protocol.request.Address;
@@ -182,7 +183,7 @@ public final class Gateway implements Worker.Owner {
         exchange ->
             Address.bucketOfHost(exchange.headers().first("host").orElse(""), config.baseDomains())
                 .isEmpty(),
-        requests.pipeline);
+        config.browsers().sandboxPages() ? new PageSandbox(requests.pipeline) : requests.pipeline);
   }
 
   private Console.Gateway consoleGateway(AuditLog audit, SecretBox secrets) {
@@ -196,6 +197,7 @@ public final class Gateway implements Worker.Owner {
         requests.identities,
         secrets,
         config.pathPrefixes(),
+        new KnownHosts(config.browsers().consoleHosts()),
         config.limits().region(),
         server.address().getPort(),
         requests.clock);

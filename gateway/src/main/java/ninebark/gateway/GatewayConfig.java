@@ -20,6 +20,7 @@ import ninebark.gateway.s3.backend.MinioCompatibility;
  * @param baseDomains host names of the endpoint: in {@code bucket.s3.example.com} the first label
  *     is a bucket; empty for path style only
  * @param pathPrefixes paths below which a proxy offers S3 and the console
+ * @param browsers the protection of people who open the store in a browser
  * @param limits of single requests
  * @param website static websites
  * @param signatureVersionTwo true if signatures of version 2 are accepted beside those of version
@@ -38,6 +39,7 @@ public record GatewayConfig(
     HttpConfig http,
     List<String> baseDomains,
     PathPrefixes pathPrefixes,
+    BrowserConfig browsers,
     Limits limits,
     WebsiteConfig website,
     boolean signatureVersionTwo,
@@ -49,6 +51,11 @@ public record GatewayConfig(
     Map<String, DestinationConfig> destinations,
     long clientMemoryBytes) {
   public GatewayConfig {
+    if (!browsers.sandboxPages() && !pathPrefixes.equals(PathPrefixes.NONE)) {
+      throw new IllegalArgumentException(
+          "browsers.sandbox-pages: must be true with path-prefixes, because a page in a bucket could"
+              + " otherwise read the login of the console");
+    }
     openidRoutes = List.copyOf(openidRoutes);
     destinations = Map.copyOf(destinations);
     baseDomains = baseDomains.stream().map(HostName::normalized).toList();
@@ -59,6 +66,7 @@ public record GatewayConfig(
           HttpConfig.DEFAULT,
           List.of("s3.localhost", "localhost"),
           PathPrefixes.NONE,
+          BrowserConfig.DEFAULT,
           Limits.DEFAULT,
           WebsiteConfig.DEFAULT,
           true,

@@ -18,7 +18,7 @@ record WrongPort(HttpService admin, HttpService s3, int s3Port) implements HttpS
   @Override
   public void serve(Exchange exchange) {
     // The parameters of the console's calls may contain any text, such as the key of an object.
-    var query = exchange.headers().first("cookie").isPresent() ? "" : exchange.target().query();
+    var query = exchange.target().path().contains("/console/") ? "" : exchange.target().query();
     if (SIGNED_FOR_S3.matcher(exchange.headers().first("authorization").orElse(query)).find()) {
       var refusal =
           s3.reject(

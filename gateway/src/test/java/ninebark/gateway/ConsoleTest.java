@@ -20,12 +20,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Stream;
 import ninebark.gateway.access.identities.ConsoleSessions;
 import ninebark.gateway.access.identities.SecretBox;
+import ninebark.gateway.access.sigv4.AmzDate;
 import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.gateway.services.admin.AdminServer;
+import ninebark.gateway.services.console.Console;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -42,7 +47,7 @@ class ConsoleTest {
   private static final String HTML = "<script>alert(1)</script>";
   private static TestStore store;
   private static HttpServer admin;
-  private static String cookie;
+  private static String login;
 
   @BeforeAll
   static void open() throws Exception {
@@ -63,7 +68,7 @@ class ConsoleTest {
           r -> r.bucket("docs").key("a/page.html").contentType("text/html").cacheControl("public"),
           RequestBody.fromString(HTML));
     }
-    cookie = logIn(TestStore.ACCESS_KEY, TestStore.SECRET_KEY);
+    login = logIn(TestStore.ACCESS_KEY, TestStore.SECRET_KEY);
   }
 
   @AfterAll
@@ -93,13 +98,13 @@ class ConsoleTest {
   }
 
   private static String logIn(String name, String secret) throws Exception {
-    var header = send(logInRequest(name, secret)).headers().firstValue("set-cookie").orElseThrow();
-    assertThat(header).contains("; HttpOnly", "; SameSite=Strict", "; Path=/console");
-    return header.substring(0, header.indexOf(';'));
+    var headers = send(logInRequest(name, secret)).headers();
+    assertThat(headers.allValues("set-login")).isEmpty();
+    return headers.firstValue(Console.LOGIN_HEADER).orElseThrow();
   }
 
   private static HttpRequest.Builder call(String target) {
-    return request(target).header("cookie", cookie);
+    return request(target).header(Console.LOGIN_HEADER, login);
   }
 
   private static HttpRequest.Builder post(String target, String body) {
@@ -125,11 +130,12 @@ class ConsoleTest {
             "/console/s3/docs?list-type=2",
             "/console/ninebark/status",
             "/console/download?bucket=docs&prefix=")) {
-      assertThat(send(request(target).header("cookie", limited)).statusCode()).isEqualTo(403);
+      assertThat(send(request(target).header(Console.LOGIN_HEADER, limited)).statusCode())
+          .isEqualTo(403);
     }
     var rights =
         request("/console/rights")
-            .headers("cookie", limited, "x-ninebark-console", "1")
+            .headers(Console.LOGIN_HEADER, limited, "x-ninebark-console", "1")
             .POST(
                 HttpRequest.BodyPublishers.ofString(
                     """
@@ -157,7 +163,7 @@ class ConsoleTest {
             "Action=DeleteAccessKey&Version=2010-05-08&UserName=limited&AccessKeyId="
                 + element(created, "AccessKeyId"));
     assertThat(send(delete.header("x-ninebark-console", "1")).statusCode()).isEqualTo(200);
-    assertThat(send(request("/console/session").header("cookie", limited)).statusCode())
+    assertThat(send(request("/console/session").header(Console.LOGIN_HEADER, limited)).statusCode())
         .isEqualTo(401);
   }
 
@@ -229,8 +235,8 @@ class ConsoleTest {
   void a_download_that_has_nothing_to_send_yet_ends_when_its_client_leaves() throws Exception {
     try (var socket = new Socket(admin.address().getAddress(), admin.address().getPort())) {
       var request =
-          "GET /console/download?bucket=docs%s HTTP/1.1\r\nhost: 127.0.0.1:%d\r\ncookie: %s\r\n\r\n"
-              .formatted("&key=x".repeat(900), admin.address().getPort(), cookie);
+          "GET /console/download?bucket=docs%s HTTP/1.1\r\nhost: 127.0.0.1:%d\r\nx-ninebark-login: %s\r\n\r\n"
+              .formatted("&key=x".repeat(900), admin.address().getPort(), login);
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
       socket.shutdownOutput();
       assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1))
@@ -331,10 +337,9 @@ class ConsoleTest {
     assertThat(send(HttpRequest.newBuilder(URI.create(url))).body()).isEqualTo(HTML);
     assertThat(send(HttpRequest.newBuilder(URI.create(url.replace("page", "other")))).statusCode())
         .isEqualTo(403);
-    // Its token is no cookie.
+    // Its token is no login.
     var token = url.replaceAll(".*X-Amz-Security-Token=([^&]+).*", "$1");
-    var name = cookie.substring(0, cookie.indexOf('=') + 1);
-    var stolen = request("/console/s3/docs?list-type=2").header("cookie", name + token);
+    var stolen = request("/console/s3/docs?list-type=2").header(Console.LOGIN_HEADER, token);
     assertThat(send(stolen).statusCode()).isEqualTo(401);
   }
 
@@ -354,7 +359,7 @@ class ConsoleTest {
             "\r\n",
             "POST /console/" + call + " HTTP/1.1",
             "host: 127.0.0.1:" + port,
-            "cookie: " + cookie,
+            "x-ninebark-login: " + login,
             "x-ninebark-console: 1",
             "content-length: " + body.length(),
             "expect: 100-continue",
@@ -376,7 +381,7 @@ class ConsoleTest {
   @Test
   void a_session_in_use_is_renewed_until_it_is_twelve_hours_old() {
     var sessions = new ConsoleSessions(store.identities(), new SecretBox(new byte[32]));
-    var text = cookie.substring(cookie.indexOf('=') + 1);
+    var text = login;
     var start = Instant.now();
     assertThat(sessions.open(text, start.plus(Duration.ofMinutes(61)))).isEmpty();
     assertThat(sessions.open(text + "A", start)).isEmpty();
@@ -395,5 +400,220 @@ class ConsoleTest {
       text = renewed.orElse(text);
     }
     assertThat(renewals).isBetween(10, 20);
+  }
+
+  private static String raw(int port, String... lines) throws Exception {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.getOutputStream().write(String.join("\r\n", lines).getBytes(UTF_8));
+      return new String(socket.getInputStream().readAllBytes(), UTF_8);
+    }
+  }
+
+  private static String ticketFor(String target, String own) throws Exception {
+    var made =
+        request("/console/ticket")
+            .headers(Console.HEADER, "1", Console.LOGIN_HEADER, own)
+            .POST(HttpRequest.BodyPublishers.ofString("{\"target\": \"" + target + "\"}"));
+    return AdminJson.read(send(made).body(), Map.class).get("query").toString();
+  }
+
+  private static void logOut(String own) throws Exception {
+    var request =
+        request("/console/session").headers(Console.HEADER, "1", Console.LOGIN_HEADER, own);
+    assertThat(send(request.DELETE()).statusCode()).isEqualTo(200);
+  }
+
+  private static int statusWith(String own) throws Exception {
+    return send(request("/console/ninebark/status").header(Console.LOGIN_HEADER, own)).statusCode();
+  }
+
+  @Test
+  void a_cookie_is_no_login() throws Exception {
+    for (var name : List.of("ninebark-" + admin.address().getPort(), Console.LOGIN_HEADER)) {
+      var request =
+          request("/console/s3/").headers(Console.HEADER, "1", "cookie", name + "=" + login);
+      assertThat(send(request).statusCode()).isEqualTo(401);
+    }
+  }
+
+  @Test
+  void a_ticket_reads_one_address_for_one_minute_and_ends_with_its_login() throws Exception {
+    var own = logIn(TestStore.ACCESS_KEY, TestStore.SECRET_KEY);
+    var path = "/console/s3/docs/a/page.html";
+    var query = ticketFor(path, own);
+
+    assertThat(send(request(path + "?" + query)).body()).isEqualTo(HTML);
+    for (var misuse :
+        List.of(
+            request("/console/s3/docs?" + query),
+            request(path + "?acl" + query),
+            request(path + "?" + query).header(Console.HEADER, "1").DELETE(),
+            request(path).header(Console.LOGIN_HEADER, query.substring(query.indexOf('=') + 1)),
+            request(path + "?&ticket=" + own))) {
+      assertThat(send(misuse).statusCode()).isEqualTo(401);
+    }
+    try {
+      store.clockOffset = Duration.ofMinutes(40);
+      assertThat(send(request(path + "?" + query)).statusCode()).isEqualTo(401);
+      var late = send(request(path + "?" + ticketFor(path, own)));
+      assertThat(late.statusCode()).isEqualTo(200);
+      assertThat(late.headers().firstValue(Console.LOGIN_HEADER)).as("a renewal").isEmpty();
+    } finally {
+      store.clockOffset = Duration.ZERO;
+    }
+    logOut(own);
+    assertThat(send(request(path + "?" + query)).statusCode()).isEqualTo(401);
+  }
+
+  @Test
+  void logging_out_ends_one_login_and_its_renewals() throws Exception {
+    var own = logIn(TestStore.ACCESS_KEY, TestStore.SECRET_KEY);
+    var sessions = new ConsoleSessions(store.identities(), new SecretBox(new byte[32]));
+    var later = Instant.now().plus(Duration.ofMinutes(40));
+    var renewed = sessions.renewed(sessions.open(own, later).orElseThrow(), later).orElseThrow();
+
+    logOut(own);
+
+    assertThat(List.of(statusWith(own), statusWith(renewed), statusWith(login)))
+        .containsExactly(401, 401, 200);
+    assertThat(sessions.isLoggedOut(sessions.open(own, later).orElseThrow())).isTrue();
+  }
+
+  @Test
+  void a_login_stays_ended_however_many_follow_it() throws Exception {
+    List<String> key;
+    try (var iam = store.iam()) {
+      iam.createUser(r -> r.userName("restless"));
+      var made = iam.createAccessKey(r -> r.userName("restless")).accessKey();
+      key = List.of(made.accessKeyId(), made.secretAccessKey());
+    }
+    var ended = new ArrayList<String>();
+    while (ended.size() < 110) {
+      ended.add(logIn(key.getFirst(), key.getLast()));
+      logOut(ended.getLast());
+    }
+
+    for (var own : ended) {
+      assertThat(statusWith(own)).isEqualTo(401);
+    }
+    assertThat(statusWith(logIn(key.getFirst(), key.getLast()))).isEqualTo(403);
+    assertThat(statusWith(login)).isEqualTo(200);
+  }
+
+  @Test
+  void an_error_repeats_no_credential_of_its_request() throws Exception {
+    var now = AmzDate.format(Instant.now());
+    var scope = TestStore.ACCESS_KEY + "/" + now.substring(0, 8) + "/us-east-1/s3/aws4_request";
+    var names = "cookie;host;x-amz-date;x-amz-server-side-encryption-customer-key;x-proxy-user";
+    var v4 =
+        "AWS4-HMAC-SHA256 Credential=%s, SignedHeaders=%s, Signature=%s"
+            .formatted(scope, names.replace("host;", "host;x-amz-content-sha256;"), "0".repeat(64));
+    var presigned =
+        ("?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=%s&X-Amz-Date=%s&X-Amz-Expires=60"
+                + "&X-Amz-SignedHeaders=authorization;%s&X-Amz-Signature=%s")
+            .formatted(
+                scope, now, names.replace("host;", "host;x-amz-content-sha256;"), "0".repeat(64));
+    var v2 =
+        "?AWSAccessKeyId=%s&Signature=x&Expires=%d"
+            .formatted(TestStore.ACCESS_KEY, Instant.now().getEpochSecond() + 60);
+    var ways =
+        List.of(
+            List.of("", v4, "SignatureDoesNotMatch"),
+            List.of(presigned, "Basic hidden", "SignatureDoesNotMatch"),
+            List.of(v2, "AWS hidden:x", "InvalidArgument"),
+            List.of(v2, "Basic hidden", "SignatureDoesNotMatch"),
+            List.of("", "AWS hidden", "InvalidArgument"));
+    for (var way : ways) {
+      var response =
+          raw(
+              store.endpoint().getPort(),
+              "GET /console/x" + way.get(0) + " HTTP/1.1",
+              "host: 127.0.0.1",
+              "authorization: " + way.get(1),
+              "cookie: a=hidden",
+              "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+              "x-amz-date: " + now,
+              "x-amz-server-side-encryption-customer-key: hidden",
+              "x-proxy-user: hidden",
+              "connection: close\r\n\r\n");
+      assertThat(response).contains(way.get(2)).doesNotContain("hidden", "68 69 64 64 65 6e");
+    }
+  }
+
+  @Test
+  void objects_are_served_in_a_sandbox_unless_they_are_media() throws Exception {
+    var link =
+        send(
+            post(
+                    "/console/link",
+                    """
+                    {"endpoint": "%s", "bucket": "docs", "key": "typed", "version": "", "seconds": 60}
+                    """
+                        .formatted(store.endpoint()))
+                .header(Console.HEADER, "1"));
+    var url = URI.create(AdminJson.read(link.body(), Map.class).get("url").toString());
+    var media = List.of("image/png", "Video/MP4", "audio/ogg; codecs=opus", "application/pdf");
+    var others =
+        List.of(
+            "text/html",
+            "image/svg+xml",
+            "video/a+xml",
+            "image/",
+            "application/pdf;,text/html",
+            "unknown");
+    try (var s3 = store.sdk()) {
+      for (var type : Stream.concat(media.stream(), others.stream()).toList()) {
+        s3.putObject(
+            r -> r.bucket("docs").key("typed").contentType(type), RequestBody.fromString(HTML));
+        var policy =
+            send(HttpRequest.newBuilder(url)).headers().firstValue("content-security-policy");
+        assertThat(policy.filter(text -> text.startsWith("sandbox ")).isPresent())
+            .as(type)
+            .isEqualTo(others.contains(type));
+      }
+    }
+    assertThat(send(HttpRequest.newBuilder(url).header("service-worker", "script")).statusCode())
+        .isEqualTo(403);
+  }
+
+  @Test
+  void a_page_that_points_its_name_to_this_machine_gets_neither_a_login_nor_the_data_folder()
+      throws Exception {
+    int port = admin.address().getPort();
+    var body =
+        AdminJson.write(Map.of("name", TestStore.ACCESS_KEY, "secret", TestStore.SECRET_KEY));
+    var origins =
+        Map.of(
+            "http://evil.example",
+            false,
+            "http://127.0.0.1.evil.example",
+            false,
+            "https://proxy.example",
+            true,
+            "http://localhost",
+            true,
+            "http://[::1]",
+            true);
+    for (var origin : origins.keySet()) {
+      var host = "host: " + URI.create(origin).getHost() + ":" + port;
+      var response =
+          raw(
+              port,
+              "POST /console/session HTTP/1.1",
+              host,
+              "origin: " + origin + ":" + port,
+              "x-forwarded-proto: https",
+              Console.HEADER + ": 1",
+              "connection: close",
+              "content-length: " + body.length(),
+              "",
+              body);
+      assertThat(response.contains(Console.LOGIN_HEADER)).as(origin).isEqualTo(origins.get(origin));
+      assertThat(
+              raw(port, "GET /health/live HTTP/1.1", host, "connection: close\r\n\r\n")
+                  .contains(AdminServer.DATA_HEADER))
+          .as(origin)
+          .isEqualTo(!origin.endsWith(".example"));
+    }
   }
 }

@@ -62,7 +62,7 @@ class IndirectAccessTest {
   private static SignedHttp iam;
   private static Key key;
   private static SignedHttp ann;
-  private static String cookie;
+  private static String consoleLogin;
   private static String oldVersion;
   private static String newVersion;
   private static Instant moment;
@@ -92,7 +92,7 @@ class IndirectAccessTest {
     call(iam, "CreateUser&UserName=ann&Tags.member.1.Key=team&Tags.member.1.Value=extern");
     key = Key.in(call(iam, "CreateAccessKey&UserName=ann"));
     ann = SignedHttp.as(store, key.id(), key.secret());
-    cookie = logIn(key.id(), key.secret());
+    consoleLogin = logIn(key.id(), key.secret());
 
     root.put("/copies", "");
     root.put("/docs", "");
@@ -162,7 +162,7 @@ class IndirectAccessTest {
     allow.put("Principal", Map.of("AWS", ANN));
     setPolicies(policy(List.of(statement("Allow", "sts:*", "*"))), policy(List.of(allow)));
 
-    assertThat(link(cookie, "")).isEqualTo("new-content");
+    assertThat(link(consoleLogin, "")).isEqualTo("new-content");
   }
 
   @Test
@@ -311,7 +311,7 @@ class IndirectAccessTest {
     var limit = "&Policy=" + PercentCoding.encode(EVERYTHING);
     var guest = "&Name=guest&Tags.member.1.Key=team&Tags.member.1.Value=staff";
     var ways = new TreeMap<String, String>();
-    ways.put("link", link(cookie, "") + link(cookie, oldVersion));
+    ways.put("link", link(consoleLogin, "") + link(consoleLogin, oldVersion));
     ways.put("session", readAll(Key.in(call(sts, "AssumeRole" + limit))));
     ways.put("federated user", readAll(Key.in(call(sts, "GetFederationToken" + guest + limit))));
     ways.put("past", key.get(past + "/in/plan"));
@@ -390,9 +390,8 @@ class IndirectAccessTest {
     var request = toConsole("session", Map.of("name", name, "secret", secret, "code", ""));
     return http.send(request.build(), BodyHandlers.discarding())
         .headers()
-        .firstValue("set-cookie")
-        .orElseThrow()
-        .replaceFirst(";.*", "");
+        .firstValue("x-ninebark-login")
+        .orElseThrow();
   }
 
   /** Makes a link, and returns the content that it gives. */
@@ -412,7 +411,8 @@ class IndirectAccessTest {
             600);
     var made =
         http.send(
-            toConsole("link", wanted).header("cookie", login).build(), BodyHandlers.ofString());
+            toConsole("link", wanted).header("x-ninebark-login", login).build(),
+            BodyHandlers.ofString());
     var url = URI.create(JSON.readTree(made.body()).path("url").asString());
     var response = http.send(HttpRequest.newBuilder(url).build(), BodyHandlers.ofString());
     return response.statusCode() == 200 ? response.body() : "";

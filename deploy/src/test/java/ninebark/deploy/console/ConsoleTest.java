@@ -218,7 +218,9 @@ class ConsoleTest {
         await find('pre', 'script');
         // Scripts from objects are refused even if a page could include them.
         const script = document.createElement('script');
-        script.src = '/console/s3/attack/' + encodeURIComponent('%s');
+        const target = '/console/s3/attack/' + encodeURIComponent('%s');
+        const ticket = await fetch('/console/ticket', {method: 'POST', headers: own(), body: JSON.stringify({target})});
+        script.src = target + '?' + (await ticket.json()).query;
         const refused = new Promise(resolve => script.onerror = resolve);
         document.head.append(script);
         await refused;
@@ -271,7 +273,7 @@ class ConsoleTest {
         await find('pre', 'AES256');
         if (document.querySelector('main button, main .failure')) throw new Error(document.body.innerText);
         for (const [method, path] of [['GET', ''], ['GET', '/setup'], ['POST', '/start'], ['POST', '/stop']]) {
-          const {status} = await fetch('/console/ninebark/replication' + path, {method, headers: {'x-ninebark-console': '1'}});
+          const {status} = await fetch('/console/ninebark/replication' + path, {method, headers: own()});
           if (status !== 403) throw new Error(`${path}: ${status}`);
         }
         """);
@@ -597,7 +599,7 @@ class ConsoleTest {
               await find('h2', '%s');
               await find('td', 'users and rights');
               await find('tr:has(a):has(.state.ok)', ' ago');
-              return document.body.innerHTML + await (await fetch('/console/ninebark/replication/setup')).text();
+              return document.body.innerHTML + await (await fetch('/console/ninebark/replication/setup', {headers: own()})).text();
               """
                   .formatted(StoreProcess.SECRET_KEY, link.address()));
       assertThat(shown.stringValue()).doesNotContain(StoreProcess.SECRET_KEY);

@@ -200,7 +200,7 @@ class OwnerTasksTest {
         await type('[name=address]', 'https://s3.example.org/a;b');
         await type('[name=days]', '90');
         await find('code', "ninebark backup start --to 'https://s3.example.org/a;b' --to-profile backup --keep 90d");
-        const {status} = await fetch('/console/ninebark/backup/start', {method: 'POST', headers: {'x-ninebark-console': '1'}});
+        const {status} = await fetch('/console/ninebark/backup/start', {method: 'POST', headers: own()});
         if (status !== 403) throw new Error(status);
         """);
   }
@@ -247,7 +247,7 @@ class OwnerTasksTest {
         """);
     see("await click('.tools button', 'Download'); await find('[aria-busy=false]');");
     page.run(
-        "await click('dialog a', 'Download'); await until(() => !document.querySelector('dialog'));");
+        "await click('dialog .choices button', 'Download'); await until(() => !document.querySelector('dialog'));");
     var archive = folder.resolve("downloads/trip.tar");
     Await.await(Duration.ofMinutes(1), () -> Files.exists(archive) && Files.size(archive) > 0);
     assertThat(Files.readString(archive))

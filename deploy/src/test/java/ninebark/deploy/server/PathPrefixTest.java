@@ -100,14 +100,14 @@ class PathPrefixTest {
     var login =
         "{\"name\": \"%s\", \"secret\": \"%s\", \"code\": \"\"}"
             .formatted(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY);
-    var header =
+    var granted =
         send(post(home + "console/session", login))
             .headers()
-            .firstValue("set-cookie")
+            .firstValue("x-ninebark-login")
             .orElseThrow();
-    assertThat(header).contains("; Path=/console/console;");
-    var cookie = header.substring(0, header.indexOf(';'));
-    assertThat(send(get(home + "console/s3/s3-photos/s3/cat").header("cookie", cookie)).body())
+    assertThat(
+            send(get(home + "console/s3/s3-photos/s3/cat").header("x-ninebark-login", granted))
+                .body())
         .isEqualTo("cat");
 
     var wanted =
@@ -115,7 +115,7 @@ class PathPrefixTest {
         {"endpoint": "%s/s3", "bucket": "s3-photos", "key": "s3/cat", "version": "", "seconds": 600}\
         """
             .formatted(store.endpoint());
-    var made = send(post(home + "console/link", wanted).header("cookie", cookie)).body();
+    var made = send(post(home + "console/link", wanted).header("x-ninebark-login", granted)).body();
     var link = JsonMapper.shared().readTree(made).required("url").asString();
     assertThat(send(get(link)).body()).isEqualTo("cat");
     assertThat(send(get(link.replaceFirst("/s3/", "/"))).body()).contains("SignatureDoesNotMatch");

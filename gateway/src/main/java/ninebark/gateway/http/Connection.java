@@ -53,6 +53,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** Request line and headers together. S3 allows 8 KiB of headers; presigned URLs are long too. */
   private static final int MAX_HEAD_BYTES = 32 * 1024;
 
+  /** Enough for the 180 cookies of 4 KiB that a browser keeps for one host. */
+  private static final int MAX_COOKIE_DROPS = 32;
+
   /**
    * A request head up to this size is accepted even if unauthenticated clients occupy all their
    * memory, because it may contain credentials.
@@ -97,6 +100,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   private ByteBuf received = Unpooled.EMPTY_BUFFER;
   private int scannedBytes;
+  private int cookieDropCount;
   private boolean skippedEmptyLine;
 
   /**
@@ -120,7 +124,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   /** Returns the address that connected, or the client of a proxy that only passes bytes on. */
-  private SocketAddress sender() {
+  SocketAddress sender() {
     return channel.hasAttr(ProxyProtocolDecoder.CLIENT)
         ? channel.attr(ProxyProtocolDecoder.CLIENT).get()
         : channel.remoteAddress();
@@ -423,6 +427,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
       int end = received.indexOf(from, received.writerIndex(), (byte) '\n');
       if (end < 0 || end - start >= MAX_HEAD_BYTES) {
         scannedBytes = received.readableBytes();
+        if (scannedBytes >= MAX_HEAD_BYTES
+            && cookieDropCount < MAX_COOKIE_DROPS
+            && CookieFlood.drop(received, MAX_HEAD_BYTES)) {
+          cookieDropCount++;
+          start = received.readerIndex();
+          // Not 0, which would begin the time limit of the head again.
+          scannedBytes = 1;
+          continue;
+        }
         if (scannedBytes >= MAX_HEAD_BYTES) {
           reject(
               server
@@ -447,6 +460,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     var bytes = new byte[scannedBytes];
     received.readBytes(bytes);
     scannedBytes = 0;
+    cookieDropCount = 0;
     skippedEmptyLine = false;
     disarm();
     RequestHead head;

@@ -41,7 +41,7 @@ public final class Exchange {
   private String pathPrefix = "";
   private Headers headers;
   private ByteSource source;
-  private UnaryOperator<Headers> responseHeaders = UnaryOperator.identity();
+  private UnaryOperator<ResponseHead> conversion = UnaryOperator.identity();
   private final long startedNanos = System.nanoTime();
   private boolean responded;
   private long firstByteNanos;
@@ -84,8 +84,14 @@ public final class Exchange {
     pathPrefix = "";
     headers = newHeaders;
     source = newBody;
-    responseHeaders = newResponseHeaders;
+    convertResponse(
+        sent -> new ResponseHead(sent.status(), newResponseHeaders.apply(sent.headers())));
     isReplaced = true;
+  }
+
+  /** Lets a function change the head of the response, whichever service sends it. */
+  public void convertResponse(UnaryOperator<ResponseHead> newConversion) {
+    conversion = newConversion;
   }
 
   /**
@@ -338,7 +344,7 @@ public final class Exchange {
   }
 
   private ResponseHead converted(ResponseHead response) {
-    return new ResponseHead(response.status(), responseHeaders.apply(response.headers()));
+    return conversion.apply(response);
   }
 
   private void begin() {
@@ -425,6 +431,16 @@ public final class Exchange {
   /** Returns true if the client has one of this machine's addresses. */
   public boolean isFromThisMachine() {
     return clientAddress().filter(Exchange::isOwn).isPresent();
+  }
+
+  /**
+   * Returns true if the connection comes from a loopback address, whichever client its headers
+   * name. A page in a browser can send the headers of a proxy too.
+   */
+  public boolean isOverLoopback() {
+    return connection.sender() instanceof InetSocketAddress sender
+        && sender.getAddress() != null
+        && sender.getAddress().isLoopbackAddress();
   }
 
   private static boolean isOwn(InetAddress address) {

@@ -101,6 +101,7 @@ class NotificationTest {
         usual.http(),
         usual.baseDomains(),
         usual.pathPrefixes(),
+        usual.browsers(),
         usual.limits(),
         usual.website(),
         usual.signatureVersionTwo(),

@@ -118,7 +118,7 @@ public final class LdapDirectory {
    * Returns the spelling that policies know. Servers ignore additional blanks and other forms of
    * the same characters (RFC 4518), and a user must not have several names here.
    */
-  private static String normalized(String name) {
+  public static String normalized(String name) {
     return Pattern.compile(" +")
         .matcher(Normalizer.normalize(name, Normalizer.Form.NFKC).strip())
         .replaceAll(" ");

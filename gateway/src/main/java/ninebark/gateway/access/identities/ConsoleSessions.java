@@ -1,27 +1,38 @@
 package ninebark.gateway.access.identities;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.access.federation.OpenIdProvider;
 import ninebark.gateway.access.identities.IamResource.Kind;
 import ninebark.gateway.access.identities.IamResource.MfaDevice;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.client.AddressRule;
+import ninebark.gateway.http.error.S3Error;
 
 /**
- * Sessions of people who are logged in to the web console. They are temporary credentials of STS,
- * in a cookie that is encrypted under the root key. So every gateway accepts them, and they end
- * with the access key of the login. Threads: safe.
+ * Logins to the web console. A login is a session of STS, encrypted under the root key, so every
+ * gateway accepts it, and it ends with the access key that began it. The page keeps it in the
+ * storage of its origin and sends it in a header. Where a browser cannot send a header, as for a
+ * download, the page gets a <i>ticket</i>, which is the same session for one address and one
+ * minute. Threads: safe.
  */
 public final class ConsoleSessions {
   /** Time after the last request until the session ends. */
   public static final Duration IDLE_TIME = Duration.ofHours(1);
 
   /** Time after the login until the session ends in any case. */
-  private static final Duration MAX_TIME = Duration.ofHours(12);
+  static final Duration MAX_TIME = Duration.ofHours(12);
+
+  /** Time in which a download must begin. */
+  private static final Duration TICKET_TIME = Duration.ofMinutes(1);
+
+  /** Begins the text of a login, so that neither a ticket nor a cookie of 0.4.0 passes for one. */
+  private static final String LOGIN = "login ";
 
   /** Name of the federated user in links of a root user, whom no session policy can limit. */
   private static final String LINK = "shared-link";
@@ -46,24 +57,63 @@ public final class ConsoleSessions {
     }
   }
 
-  /** Returns the cookie for the session token of a login. */
-  public String cookie(String token) {
-    return secrets.seal(SecretBox.Purpose.CONSOLE_COOKIE, token);
+  /** Returns the login for a session token. */
+  public String login(String token) {
+    return secrets.seal(SecretBox.Purpose.CONSOLE_COOKIE, LOGIN + token);
   }
 
-  /** Returns the credentials in a cookie; empty if it is forged or has expired. */
-  public Optional<Credentials> open(String cookie, Instant now) {
+  /** Returns the credentials in a login; empty if it is forged or has expired. */
+  public Optional<Credentials> open(String login, Instant now) {
+    return textAfter(LOGIN, login).flatMap(token -> unexpired(token, now));
+  }
+
+  /** Returns a ticket, which stands for a login in requests to one address. */
+  public String ticket(Credentials credentials, String address, Instant now) {
+    return secrets.seal(
+        SecretBox.Purpose.CONSOLE_COOKIE,
+        ticketPrefix(address) + now.plus(TICKET_TIME) + " " + credentials.token());
+  }
+
+  /** Returns the credentials in a ticket; empty if it is forged, too old or for another address. */
+  public Optional<Credentials> openTicket(String ticket, String address, Instant now) {
+    return textAfter(ticketPrefix(address), ticket)
+        .filter(text -> now.isBefore(Instant.parse(text.substring(0, text.indexOf(' ')))))
+        .flatMap(text -> unexpired(text.substring(text.indexOf(' ') + 1), now));
+  }
+
+  private static String ticketPrefix(String address) {
+    return "ticket " + Sha256.hex(address.getBytes(StandardCharsets.UTF_8)) + " ";
+  }
+
+  private Optional<String> textAfter(String prefix, String sealed) {
     return identities
-        .openRecent(SecretBox.Purpose.CONSOLE_COOKIE, cookie)
-        .flatMap(
-            token ->
-                identities
-                    .session(token)
-                    .filter(session -> now.isBefore(session.expires()))
-                    .map(session -> credentials(session, token)));
+        .openRecent(SecretBox.Purpose.CONSOLE_COOKIE, sealed)
+        .filter(text -> text.startsWith(prefix))
+        .map(text -> text.substring(prefix.length()));
   }
 
-  /** Returns the cookie that continues a session in use; empty if it is not needed yet. */
+  private Optional<Credentials> unexpired(String token, Instant now) {
+    return identities
+        .session(token)
+        .filter(session -> now.isBefore(session.expires()))
+        .map(session -> credentials(session, token));
+  }
+
+  /** Ends a login at all gateways, together with its renewals and tickets. */
+  public void logOut(Credentials credentials, Instant now) throws IOException {
+    Logouts.add(identities.index(), sessionOf(credentials), now);
+  }
+
+  /** Reads from the index whether a login was ended by {@link #logOut}. */
+  public boolean isLoggedOut(Credentials credentials) throws IOException {
+    return Logouts.contain(identities.index(), sessionOf(credentials));
+  }
+
+  private Session sessionOf(Credentials credentials) {
+    return identities.session(credentials.token()).orElseThrow(S3Error.EXPIRED_TOKEN::exception);
+  }
+
+  /** Returns the login that continues a session in use; empty if it is not needed yet. */
   public Optional<String> renewed(Credentials credentials, Instant now) {
     if (now.isBefore(credentials.expires().minus(IDLE_TIME.dividedBy(2)))) {
       return Optional.empty();
@@ -74,7 +124,7 @@ public final class ConsoleSessions {
     var expires = next.isBefore(last) ? next : last;
     // A login that a replaced root key has forged with a future date would never end.
     return expires.isAfter(session.expires()) && !session.issued().isAfter(next)
-        ? Optional.of(cookie(session.until(expires).seal(secrets)))
+        ? Optional.of(login(session.until(expires).seal(secrets)))
         : Optional.empty();
   }
 

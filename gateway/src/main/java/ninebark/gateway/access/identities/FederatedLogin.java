@@ -1,5 +1,6 @@
 package ninebark.gateway.access.identities;
 
+import java.net.InetAddress;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -44,7 +45,8 @@ public final class FederatedLogin {
   }
 
   /** Returns the principal of a request; empty if its action requires a signature. */
-  public Optional<Principal.Authenticated> caller(QueryParameters parameters, Instant now) {
+  public Optional<Principal.Authenticated> caller(
+      QueryParameters parameters, Optional<InetAddress> client, Instant now) {
     try {
       return switch (parameters.first("Action").orElse("")) {
         case WITH_TOKEN ->
@@ -53,7 +55,7 @@ public final class FederatedLogin {
                     required(parameters, "WebIdentityToken"),
                     required(parameters, "RoleArn"),
                     now));
-        case WITH_PASSWORD -> Optional.of(userOfDirectory(parameters, now));
+        case WITH_PASSWORD -> Optional.of(userOfDirectory(parameters, client, now));
         default -> Optional.empty();
       };
     } catch (LoginException refused) {
@@ -109,15 +111,21 @@ public final class FederatedLogin {
   }
 
   /** Returns a user of the directory with the permissions of its groups. */
-  private Principal.Authenticated userOfDirectory(QueryParameters parameters, Instant now)
-      throws LoginException {
+  private Principal.Authenticated userOfDirectory(
+      QueryParameters parameters, Optional<InetAddress> client, Instant now) throws LoginException {
+    var server =
+        directory.orElseThrow(
+            () ->
+                new IamException(
+                    400, "InvalidAction", "This store has no LDAP server for logins."));
     var user =
-        directory
-            .orElseThrow(
-                () ->
-                    new IamException(
-                        400, "InvalidAction", "This store has no LDAP server for logins."))
-            .login(required(parameters, "LDAPUsername"), required(parameters, "LDAPPassword"));
+        identities
+            .failedLogins()
+            .login(
+                server,
+                client,
+                required(parameters, "LDAPUsername"),
+                required(parameters, "LDAPPassword"));
     return identities.directoryUser(user.name(), user.groups(), now);
   }
 

@@ -86,6 +86,7 @@ public final class Identities
   private final StoreClock clock;
 
   private final MfaCheck mfa;
+  private final FailedLogins failedLogins = new FailedLogins();
   private final KeyUses keyUses = new KeyUses();
 
   private volatile Current current;
@@ -231,6 +232,15 @@ public final class Identities
         var _ = index.submit(new Command.SetAccountQuota(new AccountId(set.account), set.quota));
       }
     }
+  }
+
+  Index index() {
+    return index;
+  }
+
+  /** Returns the limit of wrong passwords, which all entrances of this gateway share. */
+  public FailedLogins failedLogins() {
+    return failedLogins;
   }
 
   public MfaCheck mfa() {

@@ -28,7 +28,7 @@ public final class SecretBox {
   public enum Purpose {
     ACCESS_KEY,
     SESSION_TOKEN,
-    /** Cookies of the web console. */
+    /** Logins and tickets of the web console. The name is fixed, because a key derives from it. */
     CONSOLE_COOKIE,
     MFA_SEED,
     /** The secrets of keys of the key management service. */

@@ -17,6 +17,7 @@ import javax.crypto.spec.SecretKeySpec;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.access.sigv4.AccessKeys;
 import ninebark.gateway.access.sigv4.AmzDate;
+import ninebark.gateway.access.sigv4.ShownRequest;
 import ninebark.gateway.access.sigv4.SignatureVerifier;
 import ninebark.gateway.access.sigv4.VerifiedSignature;
 import ninebark.gateway.http.error.S3Error;
@@ -127,13 +128,14 @@ public record LegacyVerifier(AccessKeys accessKeys) {
 
   private static void check(String accessKeyId, String secret, String toSign, String signature) {
     if (!SignatureVerifier.constantTimeEquals(sign(secret, toSign), signature)) {
+      var shown = ShownRequest.lines(toSign);
       throw S3Error.SIGNATURE_DOES_NOT_MATCH
           .with("AWSAccessKeyId", accessKeyId)
-          .with("StringToSign", toSign)
+          .with("StringToSign", shown)
           .with("SignatureProvided", signature)
           .with(
               "StringToSignBytes",
-              HexFormat.ofDelimiter(" ").formatHex(toSign.getBytes(StandardCharsets.ISO_8859_1)));
+              HexFormat.ofDelimiter(" ").formatHex(shown.getBytes(StandardCharsets.ISO_8859_1)));
     }
   }
 
@@ -152,7 +154,7 @@ public record LegacyVerifier(AccessKeys accessKeys) {
       throw S3Error.invalidArgument(
           "AWS authorization header is invalid.  Expected AwsAccessKeyId:signature",
           "Authorization",
-          authorization);
+          ShownRequest.HIDDEN);
     }
     var amzDate = headers.first("x-amz-date");
     var dateText = amzDate.or(() -> headers.first("date")).orElse("");
@@ -183,7 +185,7 @@ public record LegacyVerifier(AccessKeys accessKeys) {
           "Only one auth mechanism allowed; only the Signature query parameter or the"
               + " Authorization header should be specified",
           "Authorization",
-          authorization.get());
+          ShownRequest.HIDDEN);
     }
     for (var name : new String[] {"AWSAccessKeyId", "Signature", "Expires"}) {
       if (query.count(name) != 1 || query.first(name).orElseThrow().isEmpty()) {

@@ -127,7 +127,7 @@ public final class SignatureVerifier {
             "Only one auth mechanism allowed; only the X-Amz-Algorithm query parameter or the"
                 + " Authorization header should be specified",
             "Authorization",
-            authorization.get());
+            ShownRequest.HIDDEN);
       }
       var claim = presigned(query, now);
       checkRegion(claim);
@@ -210,13 +210,23 @@ public final class SignatureVerifier {
     var toSign = CanonicalRequest.stringToSign(claim.amzDate(), claim.scope(), canonical);
     if (!constantTimeEquals(key.sign(toSign), claim.signature())
         && !matchesOtherSpelling(claim, method, target, query, headers, payloadHash, key)) {
+      var shown =
+          CanonicalRequest.of(
+              method,
+              target.path(),
+              ShownRequest.query(query),
+              ShownRequest.headers(headers),
+              claim.signedHeaders(),
+              payloadHash);
+      // The hash of the real request would let the sender try values for what is hidden.
+      var shownToSign = CanonicalRequest.stringToSign(claim.amzDate(), claim.scope(), shown);
       throw S3Error.SIGNATURE_DOES_NOT_MATCH
           .with("AWSAccessKeyId", claim.accessKeyId())
-          .with("StringToSign", toSign)
+          .with("StringToSign", shownToSign)
           .with("SignatureProvided", claim.signature())
-          .with("StringToSignBytes", spacedHex(toSign))
-          .with("CanonicalRequest", canonical)
-          .with("CanonicalRequestBytes", spacedHex(canonical));
+          .with("StringToSignBytes", spacedHex(shownToSign))
+          .with("CanonicalRequest", shown)
+          .with("CanonicalRequestBytes", spacedHex(shown));
     }
     noteUse(claim);
     return new VerifiedSignature(

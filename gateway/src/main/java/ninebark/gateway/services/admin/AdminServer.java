@@ -20,6 +20,7 @@ import ninebark.gateway.http.Exchange;
 import ninebark.gateway.http.HttpConfig;
 import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.http.HttpService;
+import ninebark.gateway.http.KnownHosts;
 import ninebark.gateway.http.Rejection;
 import ninebark.gateway.http.ResponseHead;
 import ninebark.gateway.http.ServerCertificates;
@@ -52,7 +53,8 @@ public final class AdminServer implements HttpService {
 
   /**
    * Response header of {@code /health/live} with the percent-encoded path of the data folder. Only
-   * clients on the same machine get it. Those who may read its files need no other keys.
+   * clients on the same machine get it, under one of the {@link KnownHosts}. Those who may read its
+   * files need no other keys.
    */
   public static final String DATA_HEADER = "x-ninebark-data";
 
@@ -197,7 +199,7 @@ public final class AdminServer implements HttpService {
   private void respondLive(Exchange exchange) {
     var headers = Headers.builder().add("content-type", TEXT);
     endpoints.ifPresent(all -> headers.add(PROCESS_HEADER, all.authorizer.processId()));
-    if (exchange.isFromThisMachine()) {
+    if (exchange.isFromThisMachine() && KnownHosts.BUILT_IN.include(exchange)) {
       headers.add(
           DATA_HEADER,
           PercentCoding.encodePath(monitoring.data.toAbsolutePath().normalize().toString()));

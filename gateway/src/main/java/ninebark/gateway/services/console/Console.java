@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -17,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.access.federation.CodeLogin;
 import ninebark.gateway.access.identities.ConsoleSessions;
@@ -28,6 +26,7 @@ import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.http.Exchange;
 import ninebark.gateway.http.HttpService;
+import ninebark.gateway.http.KnownHosts;
 import ninebark.gateway.http.PathPrefixes;
 import ninebark.gateway.http.Rejection;
 import ninebark.gateway.http.ResponseHead;
@@ -52,8 +51,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves the web console in front of the admin listener.
  *
- * <p>A request to {@code /console/SERVICE/...} is signed with the credentials in the cookie, for
- * the service of that name as in credential scopes ({@code s3}, {@code iam}, {@code ninebark}), and
+ * <p>A request to {@code /console/SERVICE/...} is signed with the credentials of its login, for the
+ * service of that name as in credential scopes ({@code s3}, {@code iam}, {@code ninebark}), and
  * passed on without this prefix. From there on it is served like any signed request.
  *
  * <p>Threads: safe.
@@ -65,12 +64,19 @@ public final class Console implements HttpService {
    */
   public static final String HEADER = "x-ninebark-console";
 
+  /**
+   * Header with the login. The page sends it with each call, and a response has it if the login is
+   * new or was renewed.
+   */
+  public static final String LOGIN_HEADER = "x-ninebark-login";
+
   private static final Logger LOG = LoggerFactory.getLogger(Console.class);
   private static final String PREFIX = "/console/";
   private static final String SESSION = PREFIX + "session";
   private static final String RIGHTS = PREFIX + "rights";
   private static final String LINK = PREFIX + "link";
   private static final String DOWNLOAD = PREFIX + "download";
+  private static final String TICKET = PREFIX + "ticket";
   private static final String OPENID = PREFIX + "openid";
   private static final String JSON = "application/json";
   private static final String UNSIGNED = "UNSIGNED-PAYLOAD";
@@ -103,6 +109,7 @@ public final class Console implements HttpService {
   private static final Set<String> REQUEST_HEADERS_REMOVED =
       Set.of(
           HEADER,
+          LOGIN_HEADER,
           "authorization",
           "cookie",
           "host",
@@ -134,6 +141,7 @@ public final class Console implements HttpService {
       Identities identities,
       SecretBox secrets,
       PathPrefixes prefixes,
+      KnownHosts hosts,
       String region,
       int port,
       InstantSource clock) {}
@@ -154,7 +162,7 @@ public final class Console implements HttpService {
   private final String processId;
   private final ConsoleSessions sessions;
   private final ConsoleLogin login;
-  private final FailedLogins failedLogins = new FailedLogins();
+  private final Logins logins;
 
   /**
    * Creates the console.
@@ -167,6 +175,7 @@ public final class Console implements HttpService {
     this.admin = admin;
     this.processId = processId;
     sessions = new ConsoleSessions(gateway.identities(), gateway.secrets());
+    logins = new Logins(sessions, gateway.clock());
     login =
         new ConsoleLogin(
             gateway.sts(),
@@ -189,8 +198,7 @@ public final class Console implements HttpService {
     if (path.equals("/") && isRead) {
       sendPage(exchange);
     } else if (path.equals(OPENID) && isRead && gateway.openId().isPresent()) {
-      new ProviderLogin(gateway.openId().get(), sessions, login, cookieName(exchange), exchange)
-          .serve(this::noteLogin);
+      Files.ALL.sendReturnPage(exchange);
     } else if (path.startsWith(ConsoleFiles.PREFIX) && isRead && Files.ALL.send(exchange, path)) {
       LOG.trace("sent {}", path);
     } else if (path.startsWith(PREFIX)) {
@@ -225,6 +233,8 @@ public final class Console implements HttpService {
         case SESSION -> serveSession(exchange);
         case RIGHTS -> serveRights(exchange);
         case LINK -> serveLink(exchange);
+        case TICKET -> serveTicket(exchange);
+        case OPENID -> serveProviderLogin(exchange);
         case DOWNLOAD -> serveDownload(exchange);
         default -> forward(exchange, path.substring(PREFIX.length()));
       }
@@ -249,8 +259,8 @@ public final class Console implements HttpService {
   }
 
   /**
-   * Refuses requests that a page of another origin sends with the cookie. The cookie is not sent by
-   * pages of other sites, but another port of this host is the same site.
+   * Refuses requests of pages of other origins. They have no login, but they could try passwords
+   * from the address of their visitor.
    */
   private static void refuseForgery(Exchange exchange) {
     var headers = exchange.headers();
@@ -287,15 +297,13 @@ public final class Console implements HttpService {
   private void serveSession(Exchange exchange) throws IOException {
     switch (exchange.method()) {
       case "POST" -> {
+        refuseRebinding(exchange);
         var given = AdminJson.read(document(exchange), Credential.class);
-        if (failedLogins.mustWait(exchange.client(), given.name())) {
-          throw S3Error.SLOW_DOWN.because("Too many failed logins. Please try again in a minute.");
-        }
         try {
-          var cookie =
-              sessions.cookie(login.token(exchange, given.name(), given.secret(), given.code()));
-          noteLogin(exchange, cookie, given.name());
-          setCookie(exchange, cookie);
+          logIn(
+              exchange,
+              login.token(exchange, given.name(), given.secret(), given.code()),
+              given.name());
         } catch (S3Exception refused) {
           audit(
               exchange,
@@ -303,19 +311,21 @@ public final class Console implements HttpService {
               given.name(),
               refused.error().status(),
               refused.error().code());
-          failedLogins.add(exchange.client(), given.name());
           throw refused;
         }
       }
-      case "DELETE" -> setCookie(exchange, "");
+      case "DELETE" -> {
+        logins.end(exchange);
+        respond(exchange, 200, Map.of(), Headers.EMPTY);
+      }
       default -> {
-        if (cookies(exchange, cookieName(exchange)).findAny().isEmpty()) {
+        if (!exchange.headers().has(LOGIN_HEADER)) {
           // Not an error, which browsers would log for each first visit.
           respond(
               exchange, 200, Map.of("hasProvider", gateway.openId().isPresent()), Headers.EMPTY);
           return;
         }
-        var credentials = credentials(exchange);
+        var credentials = logins.of(exchange);
         var principal = principal(credentials);
         respond(
             exchange,
@@ -332,9 +342,54 @@ public final class Console implements HttpService {
     }
   }
 
-  private void noteLogin(Exchange exchange, String cookie, String name) throws IOException {
-    var session = sessions.open(cookie, gateway.clock().instant());
+  /**
+   * Refuses a login from this machine under a name that a web page may have pointed here. With
+   * HTTPS, the browser has compared the name with a certificate, also if a proxy holds that.
+   */
+  private void refuseRebinding(Exchange exchange) {
+    boolean isCertified =
+        exchange
+            .headers()
+            .first("origin")
+            .map(origin -> origin.startsWith("https://"))
+            .orElse(exchange.isEncrypted());
+    if (exchange.isOverLoopback() && !isCertified && !gateway.hosts().include(exchange)) {
+      throw S3Error.ACCESS_DENIED.because(
+          "The server does not know this host name. Use its address or HTTPS, or add the name to"
+              + " gateway.browsers.console-hosts in its configuration.");
+    }
+  }
+
+  /**
+   * @param code from the provider; empty to start a login
+   */
+  private record ProviderCall(String code, String verifier) {}
+
+  private void serveProviderLogin(Exchange exchange) throws IOException {
+    var provider =
+        gateway
+            .openId()
+            .orElseThrow(() -> S3Error.INVALID_REQUEST.because("This store has no provider."));
+    refuseRebinding(exchange);
+    var given = AdminJson.read(document(exchange), ProviderCall.class);
+    var call = new ProviderLogin(provider, sessions, exchange);
+    if (given.code().isEmpty()) {
+      respond(exchange, 200, call.start(), Headers.EMPTY);
+      return;
+    }
+    var idToken = call.idToken(given.code(), given.verifier());
+    logIn(
+        exchange,
+        login.tokenOfRole(exchange, idToken, provider.config().role()),
+        CodeLogin.sessionName(idToken));
+  }
+
+  /** Responds with the login for a new session token. */
+  private void logIn(Exchange exchange, String token, String name) throws IOException {
+    var text = sessions.login(token);
+    var session = sessions.open(text, gateway.clock().instant());
     audit(exchange, principal(session.orElseThrow()), name, 200, "");
+    respond(exchange, 200, Map.of(), Headers.builder().add(LOGIN_HEADER, text).build());
   }
 
   /** Adds a login to the audit log. */
@@ -356,55 +411,6 @@ public final class Console implements HttpService {
                             decision,
                             status,
                             error)));
-  }
-
-  private void setCookie(Exchange exchange, String value) {
-    respond(
-        exchange,
-        200,
-        Map.of(),
-        Headers.builder().add("set-cookie", cookie(exchange, value)).build());
-  }
-
-  private static String cookie(Exchange exchange, String value) {
-    return cookie(exchange, cookieName(exchange), value);
-  }
-
-  /** Returns the header that sets the cookie of a session, or removes it if the value is empty. */
-  static String cookie(Exchange exchange, String name, String value) {
-    return name
-        + "="
-        + value
-        + "; Path="
-        + exchange.pathPrefix()
-        + "/console; HttpOnly; SameSite=Strict"
-        + (exchange.isEncrypted() ? "; Secure" : "")
-        + (value.isEmpty() ? "; Max-Age=0" : "");
-  }
-
-  /** Browsers send cookies to all ports of a host, and several stores may run on one. */
-  private static String cookieName(Exchange exchange) {
-    var host = exchange.headers().first("host").orElse("");
-    int colon = host.lastIndexOf(':');
-    return "ninebark" + (colon > host.lastIndexOf(']') ? "-" + host.substring(colon + 1) : "");
-  }
-
-  private Credentials credentials(Exchange exchange) {
-    return cookies(exchange, cookieName(exchange))
-        .flatMap(cookie -> sessions.open(cookie, gateway.clock().instant()).stream())
-        .findFirst()
-        .orElseThrow(
-            () ->
-                S3Error.EXPIRED_TOKEN.because("You are not logged in, or your session has ended."));
-  }
-
-  /** Returns the values of the cookies with a name. */
-  static Stream<String> cookies(Exchange exchange, String name) {
-    return exchange.headers().all("cookie").stream()
-        .flatMap(header -> Arrays.stream(header.split(";", -1)))
-        .map(String::strip)
-        .filter(cookie -> cookie.startsWith(name + "="))
-        .map(cookie -> cookie.substring(name.length() + 1));
   }
 
   /** Returns the person, if the access key of the login still exists. */
@@ -429,7 +435,7 @@ public final class Console implements HttpService {
   private void serveRights(Exchange exchange) throws IOException {
     // The client decides how long the body takes, so the session is checked after it.
     var document = document(exchange);
-    var principal = principal(credentials(exchange));
+    var principal = principal(logins.of(exchange));
     var query = AdminJson.read(document, RightsQuery.class);
     if (query.rights().size() > MAX_RIGHTS) {
       throw S3Error.INVALID_REQUEST.because("Expected at most " + MAX_RIGHTS + " rights.");
@@ -464,7 +470,7 @@ public final class Console implements HttpService {
   private void serveLink(Exchange exchange) throws IOException {
     // The client decides how long the body takes, so the session is checked after it.
     var document = document(exchange);
-    var credentials = credentials(exchange);
+    var credentials = logins.of(exchange);
     var _ = principal(credentials);
     var request = AdminJson.read(document, LinkRequest.class);
     var time = Duration.ofSeconds(request.seconds());
@@ -516,16 +522,34 @@ public final class Console implements HttpService {
     respond(exchange, 200, new Link(server + path + "?" + signed, key.expires()), Headers.EMPTY);
   }
 
+  /**
+   * @param target of an object or an archive, beginning with {@code /console/}
+   */
+  private record TicketRequest(String target) {}
+
+  /** Returns the query with which the browser itself can fetch an object or an archive. */
+  private void serveTicket(Exchange exchange) throws IOException {
+    var document = document(exchange);
+    var credentials = logins.of(exchange);
+    var target =
+        Target.parse(AdminJson.read(document, TicketRequest.class).target())
+            .filter(each -> each.path().equals(DOWNLOAD) || each.path().startsWith(PREFIX + "s3/"))
+            .orElseThrow(
+                () -> S3Error.INVALID_REQUEST.because("Expected the address of a download."));
+    respond(
+        exchange, 200, Map.of("query", logins.queryWithTicket(credentials, target)), Headers.EMPTY);
+  }
+
   private void serveDownload(Exchange exchange) throws IOException {
-    var session = new AtomicReference<>(credentials(exchange));
+    var session = new AtomicReference<>(logins.ofDownload(exchange));
     var client = principal(session.get()).client();
     exchange.chargeToUser(client.account(), client.user());
     FolderDownload.Requests requests =
         (target, headers, body) -> {
           var now = gateway.clock().instant();
           sessions
-              .renewed(session.get(), now)
-              .flatMap(cookie -> sessions.open(cookie, now))
+              .renewed(logins.confirm(session.get()), now)
+              .flatMap(renewed -> sessions.open(renewed, now))
               .ifPresent(session::set);
           var signed = signed(exchange, headers, S3, session.get(), target, UNSIGNED, now);
           var response = exchange.subrequest(gateway.requests(), target, signed, body);
@@ -537,11 +561,14 @@ public final class Console implements HttpService {
         };
     var type = Headers.builder().add("content-type", "application/octet-stream").build();
     new FolderDownload(
-            exchange, requests, query(exchange.target()), safe(type, false, Optional.empty()))
+            exchange,
+            requests,
+            query(Logins.withoutTicket(exchange.target())),
+            safe(type, false, Optional.empty()))
         .send(gateway.clock().instant());
   }
 
-  private static QueryParameters query(Target target) {
+  static QueryParameters query(Target target) {
     return QueryParameters.parse(target.query(), MAX_QUERY_PARAMETERS)
         .orElseThrow(S3Error.INVALID_URI::exception);
   }
@@ -567,15 +594,22 @@ public final class Console implements HttpService {
     if (!SERVICES.contains(service)) {
       throw S3Error.INVALID_REQUEST.because("Unknown service " + service + ".");
     }
-    var credentials = credentials(exchange);
+    boolean isForAdmin = service.equals(AdminAuthorizer.SERVICE);
+    Credentials credentials;
+    if (service.equals(S3)) {
+      credentials = logins.ofDownload(exchange);
+    } else if (isForAdmin && exchange.method().equals("GET")) {
+      credentials = logins.ofStatusRequest(exchange);
+    } else {
+      credentials = logins.of(exchange);
+    }
     var now = gateway.clock().instant();
     // Browsers would resolve the keys "." and "..", so the page encodes the slash before them.
     var rest =
         slash < 0
             ? "/"
             : Pattern.compile("^(/[^/%]+)%2F").matcher(path.substring(slash)).replaceFirst("$1/");
-    var target = new Target(rest, exchange.target().query());
-    boolean isForAdmin = service.equals(AdminAuthorizer.SERVICE);
+    var target = new Target(rest, Logins.withoutTicket(exchange.target()).query());
     var body = exchange.body();
     var hash = UNSIGNED;
     if (!service.equals(S3)) {
@@ -584,7 +618,11 @@ public final class Console implements HttpService {
       body = ByteSource.of(bytes);
       hash = Sha256.hex(bytes);
     }
-    var renewed = sessions.renewed(credentials, now).map(text -> cookie(exchange, text));
+    // The holder of a ticket must not get a login for it.
+    var renewed =
+        sessions
+            .renewed(credentials, now)
+            .filter(_ -> target.query().equals(exchange.target().query()));
     boolean isHead = exchange.isHead();
     exchange.replace(
         target,
@@ -631,7 +669,7 @@ public final class Console implements HttpService {
    * Returns response headers with which no browser runs the body as a page, script or style of the
    * console, whatever an object contains and claims to be.
    */
-  private static Headers safe(Headers headers, boolean isHead, Optional<String> cookie) {
+  private static Headers safe(Headers headers, boolean isHead, Optional<String> login) {
     var safe =
         Headers.builder()
             .add("cache-control", "no-store")
@@ -639,7 +677,7 @@ public final class Console implements HttpService {
             .add("content-security-policy", "default-src 'none'; frame-ancestors 'none'; sandbox")
             .add("cross-origin-resource-policy", "same-origin")
             .add("x-content-type-options", "nosniff");
-    cookie.ifPresent(text -> safe.add("set-cookie", text));
+    login.ifPresent(text -> safe.add(LOGIN_HEADER, text));
     for (int at = 0; at < headers.count(); at++) {
       if (!RESPONSE_HEADERS_REPLACED.contains(headers.name(at))) {
         safe.add(headers.name(at), headers.value(at));

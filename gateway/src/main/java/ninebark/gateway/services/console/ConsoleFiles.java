@@ -83,6 +83,7 @@ final class ConsoleFiles {
 
   private final Map<String, File> files = new TreeMap<>();
   private final File page;
+  private final File returnPage;
 
   ConsoleFiles() {
     var all = new ByteArrayOutputStream();
@@ -102,6 +103,10 @@ final class ConsoleFiles {
     var hash = Sha256.hex(all.toByteArray()).substring(0, 16);
     var html = new String(read("index.html"), StandardCharsets.UTF_8);
     page = file("index.html", html.replace("HASH", hash).getBytes(StandardCharsets.UTF_8));
+    returnPage =
+        file(
+            "index.html",
+            html.replace("console/files/HASH", "files/" + hash).getBytes(StandardCharsets.UTF_8));
   }
 
   private void add(String name, byte[] bytes, ByteArrayOutputStream all) {
@@ -141,6 +146,11 @@ final class ConsoleFiles {
   /** Sends the page. It is requested each time, because it names the current files. */
   void sendPage(Exchange exchange) {
     send(exchange, page, "no-cache");
+  }
+
+  /** Sends the page for {@code /console/openid}, to which a provider returns the browser. */
+  void sendReturnPage(Exchange exchange) {
+    send(exchange, returnPage, "no-store");
   }
 
   /** Sends the file that a path below {@link #PREFIX} names; returns false if there is none. */

@@ -11,6 +11,8 @@ import java.util.UUID;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.access.federation.CodeLogin;
 import ninebark.gateway.access.identities.ConsoleSessions;
+import ninebark.gateway.access.identities.FailedLogins;
+import ninebark.gateway.access.identities.IamException;
 import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.http.Exchange;
@@ -37,6 +39,7 @@ record ConsoleLogin(
     boolean hasDirectory,
     String region,
     InstantSource clock) {
+  private static final int MAX_NAME_LENGTH = 256;
   private static final Pattern TOKEN = Pattern.compile("<SessionToken>([^<]+)</SessionToken>");
   private static final Pattern CODE = Pattern.compile("<Code>([^<]+)</Code>");
   private static final Pattern MESSAGE = Pattern.compile("<Message>([^<]+)</Message>");
@@ -50,18 +53,28 @@ record ConsoleLogin(
    * @throws S3Exception {@code AccessDenied} with a message for the person
    */
   String token(Exchange exchange, String name, String secret, String code) throws IOException {
-    var _ = identities.refresh();
-    var key = identities.find(name, Optional.empty());
-    if (key.isEmpty() && !hasDirectory) {
+    if (name.length() > MAX_NAME_LENGTH) {
       throw wrong();
     }
+    var _ = identities.refresh();
+    var key = identities.find(name, Optional.empty());
     var parameters = new LinkedHashMap<String, String>();
     parameters.put("DurationSeconds", Long.toString(ConsoleSessions.IDLE_TIME.toSeconds()));
-    if (key.isEmpty()) {
+    if (key.isEmpty() && hasDirectory) {
+      // STS counts the wrong passwords of the directory itself.
       parameters.put("Action", "AssumeRoleWithLDAPIdentity");
       parameters.put("LDAPUsername", name);
       parameters.put("LDAPPassword", secret);
       return send(exchange, parameters, Optional.empty());
+    }
+    FailedLogins.Attempt attempt;
+    try {
+      attempt = identities.failedLogins().begin(exchange.clientAddress(), name);
+    } catch (IamException throttled) {
+      throw S3Error.SLOW_DOWN.because(throttled.getMessage());
+    }
+    if (key.isEmpty()) {
+      throw wrong();
     }
     parameters.put("Action", "GetSessionToken");
     if (!code.isEmpty()) {
@@ -73,7 +86,9 @@ record ConsoleLogin(
                   () -> S3Error.ACCESS_DENIED.because("This user has no authenticator app.")));
       parameters.put("TokenCode", code);
     }
-    return send(exchange, parameters, Optional.of(new Signer(name, secret, region, "sts")));
+    var token = send(exchange, parameters, Optional.of(new Signer(name, secret, region, "sts")));
+    attempt.forgive();
+    return token;
   }
 
   /** Returns a session token for the owner of an ID token, who gets a role. */
@@ -129,6 +144,8 @@ record ConsoleLogin(
   private static S3Exception refusal(String document) {
     return switch (first(CODE, document).orElse("")) {
       case "InvalidClientTokenId", "SignatureDoesNotMatch" -> wrong();
+      case FailedLogins.THROTTLING ->
+          S3Error.SLOW_DOWN.because(first(MESSAGE, document).orElse(""));
       default ->
           S3Error.ACCESS_DENIED.because(
               first(MESSAGE, document).orElse("The login was refused.").replace("&apos;", "'"));

@@ -6,8 +6,8 @@
  * <p>Start at {@link ninebark.gateway.services.console.Console}. The page itself lies in the
  * resources of this package; its {@code README.md} says how to add one.
  *
- * <p>{@code ConsoleLogin} and {@code ProviderLogin} log a person in, and {@code FailedLogins}
- * limits the attempts.
+ * <p>{@code ConsoleLogin} and {@code ProviderLogin} log a person in, and {@code Logins} decides
+ * whose request it is.
  *
  * <p>{@code ConsoleSessions} in {@code gateway.access.identities} has the lifetime of a login.
  */

@@ -174,7 +174,7 @@ public final class IamApi {
       // A login is authenticated by its token or password, never by a signature.
       var caller =
           federatedLogin
-              .caller(parameters, request.now())
+              .caller(parameters, request.origin().client(), request.now())
               .orElseGet(() -> request.principal(verifier, serviceName));
       request.call().setPrincipal(caller);
       return run(serviceName, service, request, parameters, caller);

@@ -9,7 +9,35 @@ export class StoreError extends Error {
   }
 }
 
-const HEADERS = {'x-ninebark-console': '1'};
+/** The address of the page. Several stores may be below different paths of one origin. */
+export const HOME = new URL('../../../', import.meta.url).pathname;
+
+// The login lies in the storage of this origin, which all its tabs share. A cookie would be shared with every port of the host.
+const LOGIN = 'x-ninebark-login';
+const LOGIN_KEY = `login ${HOME}`;
+const STARTED_KEY = `started login ${HOME}`;
+let login = localStorage.getItem(LOGIN_KEY);
+
+function keepLogin(text) {
+  login = text;
+  if (text) localStorage.setItem(LOGIN_KEY, text);
+  else localStorage.removeItem(LOGIN_KEY);
+}
+
+addEventListener('storage', ({key, newValue}) => {
+  if (key !== LOGIN_KEY && key !== null) return;
+  login = newValue;
+  dispatchEvent(new CustomEvent('login-changed'));
+});
+
+/** Returns the headers that each request to the store needs. */
+export const ownHeaders = () => ({'x-ninebark-console': '1', ...(login && {[LOGIN]: login})});
+
+/** Keeps a new or renewed login of a response, unless the user has logged in or out since the request. */
+export function noteLogin(sentHeaders, headerOf) {
+  if (headerOf(LOGIN) && (sentHeaders[LOGIN] ?? null) === login) keepLogin(headerOf(LOGIN));
+}
+
 const ENDED = new Set(['ExpiredToken', 'InvalidToken', 'InvalidClientTokenId', 'LoggedOut']);
 
 /** Returns a query string; parameters without a value, such as {versioning: ''}, are kept. */
@@ -45,15 +73,17 @@ export function errorOf(status, text) {
  * Throws a StoreError if it is refused.
  */
 export async function send(service, path, {method = 'GET', query = {}, headers = {}, body, signal} = {}) {
+  const sent = {...ownHeaders(), ...headers};
   let response;
   try {
     response = await fetch(`console/${service}${path}${queryOf(query)}`, {
-      method, body, signal, headers: {...HEADERS, ...headers}, redirect: 'error',
+      method, body, signal, headers: sent, redirect: 'error',
     });
   } catch (failure) {
     if (failure.name === 'AbortError') throw failure;
     throw new StoreError(0, 'NoConnection', 'The server cannot be reached.');
   }
+  noteLogin(sent, name => response.headers.get(name));
   if (!response.ok) throw errorOf(response.status, await response.text());
   return response;
 }
@@ -158,9 +188,20 @@ export function decodeKey(text) {
   return decodeURIComponent(text.replaceAll('+', ' '));
 }
 
-/** Returns the URL of an object's bytes, for downloads and images. */
+/** Returns the URL of an object's bytes, which needs a ticket. */
 export function urlOf(bucket, key, versionId) {
   return `console/s3${pathOf(bucket, key)}${queryOf({versionId})}`;
+}
+
+/** Returns a URL that the browser itself can fetch during the next minute, as an image or a download. */
+export async function withTicket(url) {
+  const {query} = await own('ticket', 'POST', {target: `/${url}`});
+  return `${url.split('?')[0]}?${query}`;
+}
+
+/** Lets the browser write an object or an archive straight to a file. */
+export async function download(url, name) {
+  Object.assign(document.createElement('a'), {href: await withTicket(url), download: name}).click();
 }
 
 // IAM and STS
@@ -215,9 +256,39 @@ async function own(path, method, document) {
 }
 
 /** Returns the user, account and region of the session; without a login, only hasProvider. */
-export const session = () => own('session', 'GET');
+export async function session() {
+  const asked = login;
+  try {
+    return await own('session', 'GET');
+  } catch (error) {
+    if (error.code !== 'LoggedOut' || !asked) throw error;
+    if (asked === login) keepLogin(null);
+    return session();
+  }
+}
+
 export const logIn = (name, secret, code) => own('session', 'POST', {name, secret, code});
-export const logOut = () => own('session', 'DELETE');
+
+/** Ends the login at the server. The browser forgets it even if the server cannot be told. */
+export const logOut = () => own('session', 'DELETE').finally(() => keepLogin(null));
+
+/** Goes to the organisation's provider, which returns the browser to console/openid. */
+export async function startProviderLogin() {
+  const {url, state, verifier} = await own('openid', 'POST', {});
+  localStorage.setItem(STARTED_KEY, JSON.stringify({state, verifier}));
+  location.assign(url);
+}
+
+/** Logs in with the parameters from the provider, if this origin has started that login. */
+export async function finishProviderLogin(query) {
+  const started = JSON.parse(localStorage.getItem(STARTED_KEY) ?? 'null');
+  if (!started || started.state !== query.get('state')) throw new Error('This login was not begun in this browser. Please try again.');
+  localStorage.removeItem(STARTED_KEY);
+  if (!query.get('code')) {
+    throw new Error(`The provider refused the login: ${query.get('error_description') ?? query.get('error') ?? 'it gave no reason'}`);
+  }
+  await own('openid', 'POST', {code: query.get('code'), verifier: started.verifier});
+}
 
 /**
  * Returns for each control whether the user has all rights that its requests need: may(['s3:CreateBucket'],

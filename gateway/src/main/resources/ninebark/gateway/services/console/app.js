@@ -1,13 +1,17 @@
 // Starts the console: login, navigation, and the page that the address names.
 
 import {currentPage, link} from './address.js';
-import {logOut, may, session as readSession} from './api.js';
-import {Failure, Toasts, attempt, html} from './components.js';
+import {HOME, finishProviderLogin, logOut, may, session as readSession} from './api.js';
+import {Failure, Toasts, html} from './components.js';
 import {Trouble} from './disks.js';
 import Login from './login.js';
 import {pages} from './pages.js';
 import {Uploads} from './uploads.js';
 import {render, useEffect, useErrorBoundary, useLayoutEffect, useState} from './preact.js';
+
+// All other addresses are relative to the page's own, so it takes that address at once.
+const fromProvider = location.pathname === `${HOME}console/openid` && new URLSearchParams(location.search);
+if (fromProvider) history.replaceState(null, '', HOME);
 
 function App() {
   const [session, setSession] = useState();
@@ -25,7 +29,8 @@ function App() {
       const allowed = await may(...rights);
       found.pages = pages.filter(page => !page.right || allowed[rights.indexOf(page.right)]);
       setReason('');
-      setSession(found);
+      // A renewal in another tab changes nothing here.
+      setSession(old => (old?.user === found.user ? old : found));
     } catch (error) {
       if (error.code !== 'LoggedOut') setReason(error.message);
       setSession(null);
@@ -37,12 +42,22 @@ function App() {
       return null;
     });
     addEventListener('logged-out', end);
-    open();
-    return () => removeEventListener('logged-out', end);
+    // Another tab has logged in or out.
+    addEventListener('login-changed', open);
+    if (fromProvider) finishProviderLogin(fromProvider).catch(error => setReason(error.message)).then(open);
+    else open();
+    return () => {
+      removeEventListener('logged-out', end);
+      removeEventListener('login-changed', open);
+    };
   }, []);
+  const leave = async () => {
+    await logOut().catch(error => setReason(`This browser has forgotten the login, but the server could not end it. ${error.message}`));
+    await open();
+  };
   if (session === undefined) return null;
   return html`${session
-    ? html`<${Shell} session=${session} onLogOut=${() => attempt(async () => { await logOut(); setSession(null); })} />`
+    ? html`<${Shell} key=${session.user} session=${session} onLogOut=${leave} />`
     : html`<${Login} reason=${reason} hasProvider=${hasProvider} onLogIn=${open} />`}
     <${Toasts} />`;
 }

@@ -1,15 +1,15 @@
 // The dialogs of the file browser. Each gets the open folder, and the chosen entries of its listing. Closing one stops its work.
 
 import {link} from './address.js';
-import {allOf, decodeKey, escapeXml, fitsXml, parse, putDocument, queryOf, s3, tag, textTag, valueOf} from './api.js';
-import {Confirm, Dialog, Failure, Field, Form, Loaded, Source, html, toast, useData} from './components.js';
+import {allOf, decodeKey, download, escapeXml, fitsXml, parse, putDocument, queryOf, s3, tag, textTag, valueOf} from './api.js';
+import {Confirm, Dialog, Failure, Field, Form, Loaded, Source, attempt, html, toast, useData} from './components.js';
 import {bytes, count, number, shellWord, time} from './format.js';
 import {objectsIn, pagesOf} from './listing.js';
 import {useEffect, useState} from './preact.js';
 
 const MAX_DELETED_AT_ONCE = 1000;
 
-/** Servers and proxies limit the length of an address. */
+/** Servers and proxies limit the length of an address, of which the ticket takes about 1,000 characters. */
 const MAX_URL_LENGTH = 6000;
 
 /** Returns a signal that is raised when the component disappears. */
@@ -74,7 +74,7 @@ export function Download({bucket, folder, chosen, onClose}) {
     <${Total} bucket=${bucket} chosen=${chosen} />
     <p class="quiet">If some objects cannot be read, the file ${name}-MISSING.txt in the archive says so. An interrupted download must start again, so prefer <code>aws s3 sync</code> for very large folders.</p>
     ${url.length > MAX_URL_LENGTH ? html`<p class="notice warning">These are too many single names for one download. Select fewer, or all.</p>`
-      : html`<div class="actions choices"><a class="button strong" href=${url} download=${`${name}.tar`} onClick=${() => setTimeout(onClose)}>Download</a></div>`}
+      : html`<div class="actions choices"><button class="strong" onClick=${() => attempt(() => download(url, `${name}.tar`).then(onClose))}>Download</button></div>`}
   <//>`;
 }
 

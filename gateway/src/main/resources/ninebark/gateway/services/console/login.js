@@ -1,5 +1,5 @@
-import {logIn} from './api.js';
-import {Field, Form, html} from './components.js';
+import {logIn, startProviderLogin} from './api.js';
+import {Field, Form, attempt, html} from './components.js';
 
 /** The login, with an access key or, if the store has a directory, with a name and a password. */
 export default function Login({reason, hasProvider, onLogIn}) {
@@ -7,7 +7,7 @@ export default function Login({reason, hasProvider, onLogIn}) {
     <img src=${new URL('icon.svg', import.meta.url).pathname} alt="" width="40" height="40" />
     <h1>Ninebark</h1>
     ${reason && html`<p class="quiet" role="status">${reason}</p>`}
-    ${hasProvider && html`<a class="button strong" href="console/openid">Log in with your organisation</a>
+    ${hasProvider && html`<button class="strong" onClick=${() => attempt(startProviderLogin)}>Log in with your organisation</button>
       <p class="quiet">or with a key of this store:</p>`}
     <${Form} submit="Log in" onSubmit=${async ({name, secret, code}) => {
       await logIn(name.trim(), secret.trim(), code.trim());

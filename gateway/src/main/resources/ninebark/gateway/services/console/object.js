@@ -1,5 +1,5 @@
 import {link} from './address.js';
-import {admin, allOf, decodeKey, endpointOf, escapeXml, makeLink, may, putDocument, s3, s3Xml, settingOf, parse, tagsOf, urlOf, valueOf} from './api.js';
+import {admin, allOf, decodeKey, download, endpointOf, escapeXml, makeLink, may, putDocument, s3, s3Xml, settingOf, parse, tagsOf, urlOf, valueOf, withTicket} from './api.js';
 import {Check, Confirm, Copyable, Dialog, Failure, Field, Form, Loaded, Source, State, Table, attempt, html, toast, useData} from './components.js';
 import {bytes, count, shellWord, time} from './format.js';
 import {useState} from './preact.js';
@@ -30,7 +30,7 @@ export default function ObjectPage({bucket, name, versionId, session}) {
       <h1><a class="up" href=${link('buckets', [bucket], folder ? {prefix: folder} : {})}>${bucket}${folder && `/${folder.slice(0, -1)}`}</a>
         ${name.slice(folder.length)}</h1>
       ${head.data && html`<div class="actions">
-        ${isArchived === false && html`<a class="button" href=${urlOf(bucket, name, versionId)} download=${name.slice(folder.length)}>Download</a>
+        ${isArchived === false && html`<button onClick=${() => attempt(() => download(urlOf(bucket, name, versionId), name.slice(folder.length)))}>Download</button>
           <button onClick=${() => setDialog('share')}>Share</button>`}
         ${mayDelete && !versionId && html`<button onClick=${() => setDialog('delete')}>Delete</button>`}
       </div>`}
@@ -67,8 +67,9 @@ function Preview({bucket, name, versionId, headers}) {
     // Bytes that are no text.
     return /[\0-\x08\x0e-\x1a]/.test(found) ? undefined : found;
   }, [bucket, name, versionId, headers.get('etag')]);
+  const image = useData(async () => isImage && withTicket(urlOf(bucket, name, versionId)), [bucket, name, versionId, headers.get('etag')]);
   return html`<section class="panel preview"><h2>Content</h2>
-    ${isImage ? html`<img key=${headers.get('etag')} src=${urlOf(bucket, name, versionId)} alt=${`Content of ${name}`} />`
+    ${isImage ? html`<${Loaded} from=${image}>${url => html`<img src=${url} alt=${`Content of ${name}`} />`}<//>`
       : !size ? html`<p class="quiet">The object is empty.</p>`
       : text.error ? html`<${Failure} error=${text.error} />`
       : text.data === undefined ? html`<p class="quiet">There is no preview for this type.</p>`

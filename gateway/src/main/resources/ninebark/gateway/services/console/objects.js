@@ -1,5 +1,5 @@
 import {link} from './address.js';
-import {isPublic, may, s3Xml, urlOf, valueOf} from './api.js';
+import {download, isPublic, may, s3Xml, urlOf, valueOf} from './api.js';
 import {Check, Failure, Field, Form, State, VirtualList, attempt, html, useData} from './components.js';
 import {Delete, Download, NewFolder, Restore, Size} from './folder-actions.js';
 import {bytes, count, number, time} from './format.js';
@@ -95,7 +95,7 @@ export default function Objects({bucket, prefix, session, withDeleted, setWithDe
         ${rights.mayList && html`<div class="actions tools">
           <span class="quiet">${selected === ALL ? 'All, also those not shown:' : hasSelection ? `${number(selected.size)} selected:` : prefix ? 'This folder:' : 'This bucket:'}</span>
           ${rights.mayGet && (chosen.length === 1 && !chosen[0].isFolder
-            ? html`<a class="button small" href=${urlOf(bucket, chosen[0].key)} download=${chosen[0].key.slice(prefix.length)}>Download</a>`
+            ? html`<button class="small" onClick=${() => attempt(() => download(urlOf(bucket, chosen[0].key), chosen[0].key.slice(prefix.length)))}>Download</button>`
             : action('Download', Download, hasAll ? everything : chosen))}
           ${action('Size', Size)}
           ${isOneFolder && rights.mayRestore && action('Restore', Restore)}

@@ -1,6 +1,6 @@
 // Uploads of files of any size. They go on while other pages are open.
 
-import {allOf, errorOf, pathOf, queryOf, s3, s3Xml, valueOf} from './api.js';
+import {allOf, errorOf, noteLogin, ownHeaders, pathOf, queryOf, s3, s3Xml, valueOf} from './api.js';
 import {Meter, html} from './components.js';
 import {bytes, count, number, span} from './format.js';
 import {useEffect, useState} from './preact.js';
@@ -35,9 +35,14 @@ function request(item, query, body, headers, onProgress) {
   return new Promise((resolve, reject) => {
     const sent = new XMLHttpRequest();
     sent.open('PUT', `console/s3${pathOf(item.bucket, item.key)}${queryOf(query)}`);
-    for (const [name, value] of Object.entries({'x-ninebark-console': '1', ...headers})) sent.setRequestHeader(name, value);
+    const all = {...ownHeaders(), ...headers};
+    for (const [name, value] of Object.entries(all)) sent.setRequestHeader(name, value);
     sent.upload.onprogress = event => onProgress(event.loaded);
-    sent.onload = () => (sent.status < 300 ? resolve(sent) : reject(errorOf(sent.status, sent.responseText)));
+    sent.onload = () => {
+      noteLogin(all, name => sent.getResponseHeader(name));
+      if (sent.status < 300) resolve(sent);
+      else reject(errorOf(sent.status, sent.responseText));
+    };
     sent.onerror = () => reject(new Error('The connection was lost.'));
     sent.onabort = () => reject(new Error('Stopped.'));
     item.requests.add(sent);

@@ -272,9 +272,9 @@ class RootKeyRotationTest {
     var keys = RootKeys.of(FIRST);
     var gateway = gateway(keys);
     var sessions = new ConsoleSessions(gateway, new SecretBox(keys));
-    var real = sessions.cookie(tokenOfRootUser(keys.newest()).orElseThrow());
+    var real = sessions.login(tokenOfRootUser(keys.newest()).orElseThrow());
     var nextYear = now.plus(Duration.ofDays(365));
-    var forged = sessions.cookie(tokenOfRootUser(keys.newest(), "ASIA1", nextYear).orElseThrow());
+    var forged = sessions.login(tokenOfRootUser(keys.newest(), "ASIA1", nextYear).orElseThrow());
     int _ = gateway.rootKeyRotation().rotate();
     now = now.plus(Duration.ofMinutes(45));
 

@@ -3,19 +3,21 @@ package ninebark.gateway.services.iam;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URI;
-import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import ninebark.gateway.TestStore;
+import ninebark.gateway.access.federation.CodeLogin;
 import ninebark.gateway.access.federation.CodeLoginConfig;
 import ninebark.gateway.access.federation.ProviderRoute;
 import ninebark.gateway.http.HttpServer;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.gateway.services.console.Console;
 import ninebark.storagenode.fixture.Changed;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -74,61 +76,58 @@ class ConsoleLoginTest {
     provider.close();
   }
 
-  private static HttpResponse<String> get(String target, String cookie) throws Exception {
-    var request =
-        HttpRequest.newBuilder(
-            URI.create("http://127.0.0.1:" + admin.address().getPort() + target));
+  private static HttpResponse<String> send(
+      String target, UnaryOperator<HttpRequest.Builder> request) throws Exception {
+    var url = URI.create("http://127.0.0.1:" + admin.address().getPort() + target);
     return HTTP.send(
-        (cookie.isEmpty() ? request : request.header("cookie", cookie)).build(),
-        HttpResponse.BodyHandlers.ofString());
+        request.apply(HttpRequest.newBuilder(url)).build(), HttpResponse.BodyHandlers.ofString());
   }
 
-  private static String parameter(String url, String name) {
-    return url.replaceAll(".*[?&]" + name + "=([^&]+).*", "$1");
+  private static HttpResponse<String> post(Map<String, String> document) throws Exception {
+    return send(
+        "/console/openid",
+        request ->
+            request
+                .header(Console.HEADER, "1")
+                .POST(HttpRequest.BodyPublishers.ofString(AdminJson.write(document))));
   }
 
-  private static String value(String cookie) {
-    return cookie.substring(0, cookie.indexOf(';'));
-  }
-
-  private static String comeBack(String user, String state) {
-    return "/console/openid?code="
-        + URLEncoder.encode("code of " + user, StandardCharsets.UTF_8)
-        + "&state="
-        + state;
+  /** Starts a login, and lets the provider expect its verifier. */
+  private static CodeLogin.Started start() throws Exception {
+    var started = AdminJson.read(post(Map.of()).body(), CodeLogin.Started.class);
+    provider.challenge = started.url().replaceAll(".*[?&]code_challenge=([^&]+).*", "$1");
+    return started;
   }
 
   @Test
   void people_log_in_at_the_provider_and_get_the_role() throws Exception {
-    assertThat(get("/console/session", "").body()).contains("\"hasProvider\" : true");
-    var leave = get("/console/openid", "");
-    assertThat(leave.statusCode()).isEqualTo(302);
-    var url = leave.headers().firstValue("location").orElseThrow();
-    assertThat(url).startsWith(provider.issuer() + "/log-in?response_type=code");
-    provider.challenge = parameter(url, "code_challenge");
-    var cookie = leave.headers().firstValue("set-cookie").orElseThrow();
-    assertThat(cookie).contains("; HttpOnly; SameSite=Lax");
+    assertThat(send("/console/session", request -> request).body())
+        .contains("\"hasProvider\" : true");
+    var started = start();
+    assertThat(started.url()).startsWith(provider.issuer() + "/log-in?response_type=code");
 
-    var back = get(comeBack("ann", parameter(url, "state")), value(cookie));
-    assertThat(back.headers().firstValue("location")).as(back.body()).contains("/");
-    var session =
-        back.headers().allValues("set-cookie").stream()
-            .filter(one -> one.contains("SameSite=Strict"))
-            .findFirst()
-            .orElseThrow();
-    assertThat(get("/console/session", value(session)).body()).contains("assumed-role/staff/ann");
+    var back = post(Map.of("code", "code of ann", "verifier", started.verifier()));
+
+    var login = back.headers().firstValue(Console.LOGIN_HEADER).orElseThrow();
+    assertThat(
+            send("/console/session", request -> request.header(Console.LOGIN_HEADER, login)).body())
+        .contains("assumed-role/staff/ann");
   }
 
   @Test
-  void a_login_that_another_browser_began_is_refused() throws Exception {
-    var url = get("/console/openid", "").headers().firstValue("location").orElseThrow();
-    var other = get("/console/openid", "").headers().firstValue("set-cookie").orElseThrow();
-    for (var cookie : new String[] {"", value(other)}) {
-      var response = get(comeBack("ann", parameter(url, "state")), cookie);
-      assertThat(response.statusCode()).isEqualTo(403);
-      assertThat(response.headers().allValues("set-cookie")).isEmpty();
-    }
-    assertThat(get("/console/openid?error=access_denied&state=x", "").body())
-        .contains("access_denied");
+  void a_code_is_no_login_without_the_verifier_of_the_page_that_began_it() throws Exception {
+    var other = start();
+    var started = start();
+
+    var responses =
+        List.of(
+            send("/console/openid?code=code+of+ann&state=" + started.state(), request -> request),
+            post(Map.of("code", "code of ann", "verifier", other.verifier())));
+
+    assertThat(responses)
+        .allSatisfy(
+            response ->
+                assertThat(response.headers().map())
+                    .doesNotContainKeys(Console.LOGIN_HEADER, "set-cookie", "location"));
   }
 }

@@ -256,10 +256,10 @@ class LdapLoginTest {
                 HttpResponse.BodyHandlers.ofString()));
       }
       assertThat(answers.getLast().statusCode()).isEqualTo(403);
-      var cookie = answers.getFirst().headers().firstValue("set-cookie").orElseThrow();
+      var granted = answers.getFirst().headers().firstValue("x-ninebark-login").orElseThrow();
       var view =
           http.send(
-              session.header("cookie", cookie.substring(0, cookie.indexOf(';'))).build(),
+              session.header("x-ninebark-login", granted).build(),
               HttpResponse.BodyHandlers.ofString());
       assertThat(view.body()).contains(":federated-user/ldap/ann");
     } finally {
