@@ -1,6 +1,5 @@
 package ninebark.deploy;
 
-import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +25,7 @@ import ninebark.deploy.membership.NotAdmittedException;
 import ninebark.deploy.process.CarrierThreads;
 import ninebark.deploy.process.Version;
 import ninebark.deploy.setup.minio.McDocuments;
+import ninebark.deploy.setup.text.Terminal;
 import ninebark.storagenode.failure.Failures;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -163,7 +163,24 @@ public final class Main implements Runnable {
         }
       }
     }
-    return new CommandLine.RunLast().execute(parsed);
+    var commands = parsed.asCommandLineList();
+    boolean isHelp =
+        commands.size() == 1
+            || commands.getLast().getCommandSpec().helpCommand()
+            || commands.stream().anyMatch(CommandLine::isUsageHelpRequested);
+    if (isHelp) {
+      // It has colours, and no text of clients.
+      return new CommandLine.RunLast().execute(parsed);
+    }
+    var line = commands.getFirst();
+    var out = line.getOut();
+    var err = line.getErr();
+    line.setOut(Terminal.guarded(out)).setErr(Terminal.guarded(err));
+    try {
+      return new CommandLine.RunLast().execute(parsed);
+    } finally {
+      line.setOut(out).setErr(err);
+    }
   }
 
   /** Gives a command and its subcommands the same help options and layout. */
@@ -221,7 +238,7 @@ public final class Main implements Runnable {
   /** Prints the message of a failure; only a bug gets a stack trace. */
   private static int explain(
       Exception failure, CommandLine command, CommandLine.ParseResult parsed) {
-    PrintWriter err = command.getErr();
+    var err = Terminal.guarded(command.getErr());
     if (failure instanceof RuntimeException) {
       failure.printStackTrace(err);
       err.flush();

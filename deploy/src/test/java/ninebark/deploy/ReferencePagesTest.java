@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import ninebark.deploy.fixture.MetricsPage;
 import ninebark.deploy.releases.ReleaseSample;
 import ninebark.deploy.setup.config.ConfigFile;
+import ninebark.gateway.services.admin.ActionRisk;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +48,17 @@ class ReferencePagesTest {
   @Test
   void the_reference_of_the_configuration_is_up_to_date() throws IOException {
     check("CONFIGURATION.md", configuration());
+  }
+
+  @Test
+  void the_table_of_administrative_actions_is_up_to_date() throws IOException {
+    var table =
+        new StringBuilder("\n| action | equals an administrator | at worst |\n|---|---|---|\n");
+    for (var risk : ActionRisk.ALL) {
+      var mark = risk.reach() == ActionRisk.Reach.ADMINISTRATOR ? "**yes**" : "no";
+      table.append("| `%s` | %s | %s |\n".formatted(risk.action(), mark, risk.worst()));
+    }
+    check("RIGHTS.md", table.toString());
   }
 
   /** A name leaves the file of its release only as COMPATIBILITY.md allows. */

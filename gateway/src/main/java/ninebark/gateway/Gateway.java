@@ -36,6 +36,7 @@ import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.backend.StoredBytes;
 import ninebark.gateway.s3.origin.Origins;
 import ninebark.gateway.s3.targets.ReplicationTargets;
+import ninebark.gateway.services.admin.BucketRights;
 import ninebark.gateway.services.console.Console;
 import ninebark.gateway.services.minio.MinioApi;
 import ninebark.metadata.Index;
@@ -57,7 +58,6 @@ public final class Gateway implements Worker.Owner {
   private final RequestParts requests;
   private final HttpServer server;
   private final Optional<HttpServer> website;
-  private final AccessExplainer explainer;
   private final Console.Gateway console;
   private final BackgroundLoop keyMaintenance;
   private final BackgroundLoop keyUses;
@@ -136,13 +136,6 @@ public final class Gateway implements Worker.Owner {
         .description("Memory reserved for requests and responses of clients")
         .register(observers.meters());
     server = HttpServer.start("gateway", listen, config.http(), memory, certificates, s3Service());
-    explainer =
-        new AccessExplainer(
-            requests.authorizer,
-            requests.identities,
-            requests.directory,
-            config.openidRoutes(),
-            clock);
     console = consoleGateway(observers.audit(), store.secrets());
     keyMaintenance = requests.kmsKeys.maintenance();
     var writes = new ServiceWrites(index, requests.authorizer, requests.handlers);
@@ -192,7 +185,7 @@ public final class Gateway implements Worker.Owner {
         requests.iamApi,
         requests.directory.isPresent(),
         config.openid().map(login -> new CodeLogin(login, config.openidRoutes())),
-        explainer::isAllowed,
+        rights(),
         audit,
         requests.identities,
         secrets,
@@ -309,7 +302,12 @@ public final class Gateway implements Worker.Owner {
 
   /** Returns the explainer of access decisions. */
   public AccessExplainer explainer() {
-    return explainer;
+    return requests.explainer;
+  }
+
+  /** Returns the decider of accesses that were not requested. */
+  public BucketRights rights() {
+    return requests.explainer::isAllowed;
   }
 
   public BucketMeters bucketMeters() {

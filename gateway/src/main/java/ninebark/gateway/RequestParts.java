@@ -67,6 +67,7 @@ final class RequestParts {
   final ReplicationTargets replicationTargets;
   final ObjectFetcher fetcher;
   final Optional<LdapDirectory> directory;
+  final AccessExplainer explainer;
   final MinioApi minio;
   final IamApi iamApi;
   final RequestRecorder recorder;
@@ -112,7 +113,11 @@ final class RequestParts {
             ? Optional.of(new LdapDirectory(config.ldap().get()))
             : Optional.empty();
     var settings = new ReplicatedSettings(index, destinations, store.classes()::canBeDefault);
-    minio = new MinioApi(identities, secrets, index, replicationTargets, settings);
+    explainer =
+        new AccessExplainer(authorizer, identities, directory, config.openidRoutes(), clock);
+    minio =
+        new MinioApi(
+            identities, secrets, index, replicationTargets, settings, explainer::isAllowed);
     iamApi =
         new IamApi(
             identities,

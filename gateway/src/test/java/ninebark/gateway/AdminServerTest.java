@@ -90,7 +90,11 @@ class AdminServerTest {
         Optional.of(
             new AdminServer.ProtectedEndpoints(
                 new AdminAuthorizer(
-                    local, gateway.identities(), TestStore.ROOT, InstantSource.system()),
+                    local,
+                    gateway.identities(),
+                    TestStore.ROOT,
+                    (_, _, _, _, _) -> false,
+                    InstantSource.system()),
                 Map.of(
                     "/status",
                     AdminEndpoint.get(

@@ -264,10 +264,14 @@ public final class TestStore implements AutoCloseable {
     return gateway.address().getPort();
   }
 
+  public AccessExplainer explainer() {
+    return gateway.explainer();
+  }
+
   /** Starts an admin listener with the web console. */
   public HttpServer admin(Map<String, AdminEndpoint> pages) throws IOException {
     var localKeys = new Accounts(List.of(new Account(ROOT, "root", Map.of("LOCAL", "secret"))));
-    var authorizer = new AdminAuthorizer(localKeys, identities(), ROOT, clock);
+    var authorizer = new AdminAuthorizer(localKeys, identities(), ROOT, gateway.rights(), clock);
     return AdminServer.start(
         InetSocketAddress.createUnresolved("127.0.0.1", 0),
         HttpConfig.DEFAULT,

@@ -52,7 +52,7 @@ public final class Store implements ServerProcess {
   private final NinebarkConfig config;
   private final OpenResources resources;
   private final StoreData data;
-  private final StoreGateway s3;
+  final StoreGateway s3;
   final StoreAdmin admin;
 
   /** Time for running requests when the store is closed. */

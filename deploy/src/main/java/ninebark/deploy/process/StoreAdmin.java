@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.alerts.AlertEndpoints;
 import ninebark.deploy.admin.alerts.Alerter;
+import ninebark.deploy.admin.alerts.TestMessages;
 import ninebark.deploy.admin.audit.DenialEndpoints;
 import ninebark.deploy.admin.backup.BackupEndpoints;
 import ninebark.deploy.admin.client.LocalServer;
@@ -282,7 +283,12 @@ final class StoreAdmin {
     endpoints.putAll(ScrubEndpoints.of(workers.scrubber, buckets, data.cipher));
     endpoints.putAll(codes.endpoints());
     endpoints.putAll(
-        new AlertEndpoints(alerter, data.index, new SecretBox(data.rootKeys)).endpoints());
+        new AlertEndpoints(
+                alerter,
+                data.index,
+                new SecretBox(data.rootKeys),
+                new TestMessages(System::nanoTime))
+            .endpoints());
     endpoints.putAll(DurabilityEndpoints.of(durability));
     var disks =
         new DiskEndpoints(
@@ -335,7 +341,11 @@ final class StoreAdmin {
             .endpoints());
     endpoints.putAll(
         new EventEndpoints(
-                data.index, gateway.destinations(), gateway.notifications()::failures, clock)
+                data.index,
+                gateway.destinations(),
+                gateway.notifications()::failures,
+                new TestMessages(System::nanoTime),
+                clock)
             .endpoints());
     endpoints.putAll(backup.endpoints());
     endpoints.putAll(
@@ -544,7 +554,11 @@ final class StoreAdmin {
 
     var authorizer =
         new AdminAuthorizer(
-            gateway.identities().accounts(), gateway.identities(), StoreData.ROOT, clock.machine());
+            gateway.identities().accounts(),
+            gateway.identities(),
+            StoreData.ROOT,
+            gateway.rights(),
+            clock.machine());
     return AdminServer.start(
         config.admin(),
         config.gateway().http(),

@@ -2,9 +2,11 @@ package ninebark.deploy.process;
 
 import java.io.IOException;
 import java.util.Map;
+import java.util.Set;
 import ninebark.deploy.admin.status.KeyStatus;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.gateway.client.LocalClient;
+import ninebark.gateway.record.RequestFailures;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
@@ -51,6 +53,14 @@ public record StoreParts(Store store) {
 
   public Map<String, AdminEndpoint> endpoints() {
     return store.admin.endpoints(Map.of());
+  }
+
+  public Set<String> minioRoutes() {
+    return store.s3.gateway.minio().routes();
+  }
+
+  public RequestFailures failures() {
+    return store.s3.gateway.failures();
   }
 
   public RootKey rootKey() {

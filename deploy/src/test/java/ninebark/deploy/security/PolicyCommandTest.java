@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,5 +58,25 @@ class PolicyCommandTest {
   void a_policy_of_a_bucket_needs_principals() throws Exception {
     assertThat(check(1, "{'Statement': " + VALID + "}", "--kind", "bucket"))
         .isEqualToIgnoringNewLines("statement 1: Missing required field Principal");
+  }
+
+  @Test
+  void actions_that_equal_an_administrator_get_a_warning() throws Exception {
+    var policy =
+        "{'Version': '2012-10-17', 'Statement': {'Effect': 'Allow', %s, 'Resource': '%s'}}";
+    assertThat(check(0, policy.formatted("'Action': 'ninebark:Export*'", "*")))
+        .contains("warning", "ninebark:ExportIdentities");
+    assertThat(check(0, policy.formatted("'Action': 'admin:CreateUser'", "*")))
+        .contains("warning", "admin:CreateUser");
+    assertThat(check(0, policy.formatted("'NotAction': 'iam:*'", "*"))).contains("warning");
+    assertThat(
+            check(
+                0,
+                policy.formatted("'Action': 'iam:PutUser*'", "arn:aws:iam::473060472397:user/*")))
+        .contains("iam:PutUserPolicy");
+    for (var resource : List.of("arn:aws:s3:::photos/*", "arn:aws:iam::*:user/${aws:username}")) {
+      assertThat(check(0, policy.formatted("'Action': ['s3:*', 'iam:CreateAccessKey']", resource)))
+          .doesNotContain("warning");
+    }
   }
 }

@@ -18,7 +18,7 @@ public final class LogText {
       char c = text.charAt(i);
       if (c == '"' || c == '\\') {
         line.append('\\').append(c);
-      } else if (isRisky(c)) {
+      } else if (isDeceptive(c) || Character.isSurrogate(c)) {
         line.append(String.format("\\u%04x", (int) c));
       } else {
         line.append(c);
@@ -30,7 +30,7 @@ public final class LogText {
    * Returns true for control characters, line separators, text direction marks and terminal
    * escapes.
    */
-  private static boolean isRisky(char c) {
+  public static boolean isDeceptive(char c) {
     return c < ' '
         || (c >= 0x7F && c < 0xA0)
         || c == 0x061C
@@ -38,7 +38,6 @@ public final class LogText {
         || c == 0x200F
         || (c >= 0x2028 && c <= 0x202E)
         || (c >= 0x2066 && c <= 0x2069)
-        || c == 0xFEFF
-        || Character.isSurrogate(c);
+        || c == 0xFEFF;
   }
 }

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.Exchange;
+import ninebark.gateway.http.error.S3Error;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.trace.Trace;
@@ -137,7 +138,10 @@ public final class RequestRecorder {
       runningReads.end(exchange);
       long nanos = System.nanoTime() - exchange.startedNanos();
       // "Not ready" is the right response to a health check during a start.
-      if (failure.isPresent() || !exchange.target().path().startsWith("/minio/health/")) {
+      boolean isHealthCheck = exchange.target().path().startsWith("/minio/health/");
+      // Any client can exceed its rate or its share of memory, which is no fault of the store.
+      boolean isThrottled = accessRecord.errorCode.equals(S3Error.SLOW_DOWN.code());
+      if (failure.isPresent() || !(isHealthCheck || isThrottled)) {
         failures.record(accessRecord.status, failure);
         // A failure with an exception was logged where it was caught.
         if (failure.isEmpty()

@@ -235,11 +235,11 @@ final class AlertDispatch {
   }
 
   /**
-   * Returns true if there is no incident, and nothing would keep one from being reported. A failure
-   * counts at once, because a server in a crash loop never opens its incident.
+   * Returns true if the store itself has no incident, and nothing would keep one from being
+   * reported. A failure counts at once, because a server in a crash loop never opens its incident.
    */
   boolean isWell() {
-    return known.incidents().isEmpty()
+    return !known.hasIncidentOfStore()
         && known.failures().isEmpty()
         && indexLost.isEmpty()
         && !incidents.seesFailure();

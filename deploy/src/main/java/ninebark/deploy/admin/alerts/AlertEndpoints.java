@@ -35,7 +35,7 @@ import tools.jackson.core.JacksonException;
  * receiver of the configuration. A secret is never returned, nor kept for another address. A
  * receiver that is removed or replaced is told so.
  */
-public record AlertEndpoints(Alerter alerter, Index index, SecretBox box) {
+public record AlertEndpoints(Alerter alerter, Index index, SecretBox box, TestMessages tests) {
   static final String LIST = "/alerts";
   static final String ADD = "/alerts/add";
   static final String REMOVE = "/alerts/remove";
@@ -133,10 +133,11 @@ public record AlertEndpoints(Alerter alerter, Index index, SecretBox box) {
   }
 
   /** The receiver of a heartbeat would take a test for an all-clear. */
-  private Optional<String> sendTest(ReceiverConfig to, Alert alert) {
-    return to.kind() == ReceiverConfig.Kind.HEARTBEAT && !alerter.state().incidents().isEmpty()
-        ? Optional.of("is not called while an incident is open; see 'ninebark alerts list'")
-        : AlertSender.send(to, alert);
+  private Optional<String> sendTest(String name, ReceiverConfig to, Alert alert) {
+    if (to.kind() == ReceiverConfig.Kind.HEARTBEAT && alerter.state().hasIncidentOfStore()) {
+      return Optional.of("is not called while an incident is open; see 'ninebark alerts list'");
+    }
+    return tests.tryTake(name) ? AlertSender.send(to, alert) : Optional.of(TestMessages.REFUSAL);
   }
 
   private Response test(Request request) throws IOException {
@@ -148,7 +149,8 @@ public record AlertEndpoints(Alerter alerter, Index index, SecretBox box) {
     var alert = alerter.notice("this is a test", "The alerts of this store will arrive here.");
     var failures = new TreeMap<String, Future<Optional<String>>>();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      chosen.forEach((name, one) -> failures.put(name, threads.submit(() -> sendTest(one, alert))));
+      chosen.forEach(
+          (name, one) -> failures.put(name, threads.submit(() -> sendTest(name, one, alert))));
     }
     var lines = new ArrayList<String>();
     failures.forEach(

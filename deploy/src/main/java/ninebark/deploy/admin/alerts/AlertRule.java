@@ -12,8 +12,9 @@ import ninebark.deploy.admin.status.FindingText;
  * The treatment of a finding in alerts.
  *
  * <p>One fault of a drive, machine or link causes many findings, which change over time and differ
- * between the members. They all share the topic {@link #FAULTS}, and so form one incident. Each
- * other kind of finding is a topic of its own.
+ * between the members. They all share the topic {@link #FAULTS}, and so form one incident. So do
+ * all findings that a tenant can cause, with the topic {@link #TENANTS}. Each other kind of finding
+ * is a topic of its own.
  */
 enum AlertRule {
   /** A drive has failed. Each further drive is worth a message. */
@@ -32,6 +33,8 @@ enum AlertRule {
   NONE(Duration.ZERO);
 
   static final String FAULTS = "faults";
+
+  static final String TENANTS = "tenants";
 
   /** The mark of an incident that has a critical finding. */
   static final String CRITICAL = "level critical";
@@ -117,6 +120,9 @@ enum AlertRule {
   }
 
   static String topic(Finding finding) {
+    if (finding.cause() == Finding.Cause.TENANT) {
+      return TENANTS;
+    }
     return switch (of(finding)) {
       case DRIVE, MACHINE, IMPAIRMENT, CONSEQUENCE -> FAULTS;
       case SYMPTOM, OTHER_CRITICAL, OTHER_WARNING, NONE ->

@@ -56,6 +56,11 @@ record AlertState(
    */
   record Pending(Alert alert, Set<String> receivers, String sender, int takeoverCount) {}
 
+  /** Returns true if an incident is open that no tenant can have caused. */
+  boolean hasIncidentOfStore() {
+    return incidents.keySet().stream().anyMatch(topic -> !topic.equals(AlertRule.TENANTS));
+  }
+
   /** Replaces the part of one gateway by what that gateway has decided without the index. */
   AlertState withPartOf(String gateway, AlertState own) {
     var merged = new HashMap<>(incidents);

@@ -43,6 +43,12 @@ final class Incidents {
    */
   private static final Duration EXPLANATION_TIME = Duration.ofHours(2);
 
+  /**
+   * After a message about what tenants have caused, the next one waits for this time, also if it is
+   * the all-clear. So tenants cannot flood the receivers, and what they add meanwhile is combined.
+   */
+  static final Duration TENANT_PAUSE = Duration.ofHours(2);
+
   /** Nothing is known about most of a longer time between two observations. */
   private static final Duration MAX_STEP = Duration.ofSeconds(15);
 
@@ -213,7 +219,11 @@ final class Incidents {
   boolean isWaiting() {
     return plannedStops.values().stream()
             .anyMatch(stop -> !stop.isPresent || stop.present.compareTo(RESTART_TIME) < 0)
-        || timers.values().stream().anyMatch(timer -> !timer.isDue);
+        || timers.entrySet().stream()
+            // The hourly check finds the end of a pause.
+            .filter(
+                one -> !(one.getKey().topic.equals(AlertRule.TENANTS) && isCleared(one.getKey())))
+            .anyMatch(one -> !one.getValue().isDue);
   }
 
   /**
@@ -229,6 +239,10 @@ final class Incidents {
     timers.keySet().forEach(mark -> topics.add(mark.topic));
     for (var topic : topics) {
       var before = open.getOrDefault(topic, new Incident("", now, now, Map.of()));
+      if (topic.equals(AlertRule.TENANTS) && open.containsKey(topic) && isPaused(before, now)) {
+        decision.incidents.put(topic, before);
+        continue;
+      }
       var news =
           findNews(topic, before.marks(), topic.equals(AlertRule.FAULTS) && hasRecentFault(open));
       var incident = witness(topic, before, gateways, news.isPresent());
@@ -336,6 +350,11 @@ final class Incidents {
           }
         });
     return incident.withMarks(self, own);
+  }
+
+  private boolean isPaused(Incident incident, Instant now) {
+    return now.isBefore(incident.announced().plus(TENANT_PAUSE))
+        && ages.getOrDefault(incident.announced(), Duration.ZERO).compareTo(TENANT_PAUSE) < 0;
   }
 
   private boolean isReminderDue(Incident incident, Instant now) {

@@ -17,7 +17,6 @@ import ninebark.lifecycle.archive.RestorePointSearch;
 import ninebark.lifecycle.backup.ArchiveFiles;
 import ninebark.lifecycle.backup.RestoreScope;
 import ninebark.storagenode.DataCipher;
-import ninebark.storagenode.text.Texts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -54,7 +53,7 @@ public final class OfflineCommand extends CommandGroup {
                     .formatted(
                         object.info().lastModified().truncatedTo(ChronoUnit.SECONDS),
                         object.info().length(),
-                        printable(object.name()))));
+                        Terminal.printable(object.name()))));
     return JobOutput.end(problemCount, this::report);
   }
 
@@ -155,11 +154,6 @@ public final class OfflineCommand extends CommandGroup {
 
   private void problem(String text) {
     problemCount++;
-    report("problem: " + printable(text));
-  }
-
-  /** Keys are from clients, and must not control the terminal. */
-  private static String printable(String text) {
-    return Texts.withoutControls(text);
+    report("problem: " + Terminal.printable(text));
   }
 }

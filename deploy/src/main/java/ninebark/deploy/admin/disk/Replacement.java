@@ -193,7 +193,7 @@ final class Replacement {
         print("The disk holds all its data again.");
         restoredNanos = System.nanoTime();
       }
-      if (isRestored && status.health() == Finding.Level.OK) {
+      if (isRestored && (status.health() == Finding.Level.OK || status.hasOnlyTenantWarnings())) {
         print("You may replace the next one.");
         return CommandLine.ExitCode.OK;
       }

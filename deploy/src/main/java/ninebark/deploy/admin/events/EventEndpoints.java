@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import ninebark.deploy.admin.alerts.TestMessages;
 import ninebark.gateway.events.destination.DestinationConfig;
 import ninebark.gateway.events.destination.Destinations;
 import ninebark.gateway.events.feed.ChangeFeeds;
@@ -48,6 +49,7 @@ public record EventEndpoints(
     Index index,
     Destinations destinations,
     Supplier<List<ChangeSender.Failure>> failures,
+    TestMessages tests,
     InstantSource clock) {
   static final String STATE = "/events";
   static final String ADD = "/events/add";
@@ -129,6 +131,10 @@ public record EventEndpoints(
   }
 
   private Response add(Request request) throws IOException {
+    // A new address for a destination redirects the events of each bucket that notifies it.
+    for (var bucket : users(request.parameter(NAME).orElse(""))) {
+      request.require("s3:PutBucketNotification", bucket, "");
+    }
     try {
       var config = AdminJson.read(request.document(), DestinationConfig.class);
       return Response.json(
@@ -180,6 +186,9 @@ public record EventEndpoints(
         destinations
             .find(arn)
             .orElseThrow(() -> new IOException("no destination '" + arn + "' is declared"));
+    if (!tests.tryTake(Destinations.nameIn(arn).orElse(arn))) {
+      return Response.error(409, arn + ": " + TestMessages.REFUSAL);
+    }
     var id = "test-" + clock.millis();
     return Response.json(
         new EventsView.Reply(
@@ -191,6 +200,7 @@ public record EventEndpoints(
         index
             .findBucket(request.parameter(BUCKET).orElse(""))
             .orElseThrow(() -> new IOException("there is no such bucket"));
+    request.require("s3:ListBucket", bucket.name().value(), "");
     return Response.json(
         new EventReplay(index, destinations)
             .send(

@@ -6,6 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.AccessExplainer;
+import ninebark.gateway.access.identities.IamException;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminEndpoint.Request;
@@ -53,9 +54,16 @@ public final class AccessEndpoints {
       return Response.json(
           role.isPresent()
               ? LoginView.of(role.get(), logins.explain(role.get(), secret.strip()))
-              : DirectoryLoginView.of(user.get(), logins.explainPassword(user.get(), secret)));
+              : DirectoryLoginView.of(
+                  user.get(),
+                  logins.explainPassword(
+                      request.sender().flatMap(sender -> sender.origin().client()),
+                      user.get(),
+                      secret)));
     } catch (IllegalArgumentException invalid) {
       return Response.error(400, Failures.describe(invalid));
+    } catch (IamException throttled) {
+      return Response.error(throttled.status(), Failures.describe(throttled));
     }
   }
 

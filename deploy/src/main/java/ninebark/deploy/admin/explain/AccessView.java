@@ -3,6 +3,7 @@ package ninebark.deploy.admin.explain;
 import java.util.List;
 import java.util.Optional;
 import ninebark.deploy.setup.text.Table;
+import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.AccessExplainer;
 import ninebark.gateway.access.Authorizer;
 import ninebark.gateway.access.Explanation;
@@ -124,13 +125,15 @@ record AccessView(
         new StringBuilder(
             "%s %s perform %s on %s%s%n"
                 .formatted(
-                    decided.principal,
+                    Terminal.printable(decided.principal),
                     decided.isAllowed ? "may" : "may not",
                     action,
-                    resource,
+                    Terminal.printable(resource),
                     !decided.onlyIf.isEmpty()
-                        ? ", but only if " + decided.onlyIf
-                        : decided.reason.isEmpty() ? "" : " " + decided.reason));
+                        ? ", but only if " + Terminal.printable(decided.onlyIf)
+                        : decided.reason.isEmpty()
+                            ? ""
+                            : " " + Terminal.printable(decided.reason)));
     if (!decided.onlyIf.isEmpty()) {
       text.append("To decide it, add the values of the request: --condition KEY=VALUE\n");
     }
@@ -162,7 +165,9 @@ record AccessView(
         new StringBuilder(
             "%s may perform %s on %s:%n"
                 .formatted(Amounts.count(permitted.size(), "principal"), action, resource));
-    permitted.stream().limit(MAX_PRINTED).forEach(each -> text.append("  " + each.text() + "\n"));
+    permitted.stream()
+        .limit(MAX_PRINTED)
+        .forEach(each -> text.append("  " + Terminal.printable(each.text()) + "\n"));
     if (permitted.size() > MAX_PRINTED) {
       text.append("  (--json shows all)\n");
     }

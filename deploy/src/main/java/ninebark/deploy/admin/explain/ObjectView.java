@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.deploy.admin.lifecycle.NextAction;
+import ninebark.deploy.setup.text.Terminal;
 import ninebark.storagenode.placement.FewestFailures;
 import ninebark.storagenode.units.Amounts;
 
@@ -117,7 +118,8 @@ record ObjectView(
     var text = new StringBuilder();
     text.append(
         "s3://%s/%s%nversion %s, %s, %s%n"
-            .formatted(bucket, key, version, Amounts.bytes(bytes), storageClass));
+            .formatted(
+                bucket, Terminal.printable(key), version, Amounts.bytes(bytes), storageClass));
     restoredFrom.ifPresent(
         from ->
             text.append(

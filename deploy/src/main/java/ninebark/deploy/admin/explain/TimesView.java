@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import ninebark.deploy.setup.text.Table;
+import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.record.SlowRequests.SlowRequest;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -132,7 +133,7 @@ record TimesView(
     var text =
         new StringBuilder(
             "%s %s took %s, status %s%n%n"
-                .formatted(operation, resource, text(milliseconds), status));
+                .formatted(operation, Terminal.printable(resource), text(milliseconds), status));
     var table = new Table("time", "share", "steps", "spent on");
     for (var part : parts) {
       table.row(

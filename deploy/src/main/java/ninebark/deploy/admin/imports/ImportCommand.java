@@ -62,7 +62,7 @@ public final class ImportCommand implements Callable<Integer> {
                     AdminJson.write(all),
                     TIMEOUT),
             IdentityImport.Result.class);
-    var view = ImportView.of(!isDryRun, all, translation.missing(), result);
+    var view = ImportView.of(!isDryRun, all, translation.missing(), translation.warnings(), result);
     server.print(server.json() ? AdminJson.write(view) : view.text());
     return isDryRun || result.refused().isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
   }

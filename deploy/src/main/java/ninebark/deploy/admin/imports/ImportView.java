@@ -13,6 +13,7 @@ import ninebark.gateway.access.identities.IdentityImport.Refusal;
  * @param isApplied false if nothing was changed
  * @param existing identities that an earlier import has added
  * @param missing what has no counterpart in this store
+ * @param warnings policies that equal an administrator
  * @param refused identities that cannot be added
  */
 record ImportView(
@@ -20,11 +21,16 @@ record ImportView(
     List<Line> added,
     List<Refusal> existing,
     List<Refusal> missing,
+    List<Refusal> warnings,
     List<Refusal> refused) {
   record Line(String kind, String name, String details) {}
 
   static ImportView of(
-      boolean isApplied, IdentityImport all, List<Refusal> missing, IdentityImport.Result result) {
+      boolean isApplied,
+      IdentityImport all,
+      List<Refusal> missing,
+      List<Refusal> warnings,
+      IdentityImport.Result result) {
     var added = new ArrayList<Line>();
     all.policies().forEach(each -> added.add(new Line("policy", each.name(), "")));
     all.groups()
@@ -42,7 +48,7 @@ record ImportView(
       added.add(new Line("user", user.name(), String.join("; ", details)));
     }
     added.removeIf(line -> contains(result, line.kind(), line.name()));
-    return new ImportView(isApplied, added, result.existing(), missing, result.refused());
+    return new ImportView(isApplied, added, result.existing(), missing, warnings, result.refused());
   }
 
   /** Returns true if an identity is not added. */
@@ -76,6 +82,7 @@ record ImportView(
       text.append(table.text());
     }
     add(text, "no counterpart", missing);
+    add(text, "warning", warnings);
     add(text, "refused", refused);
     if (!isApplied) {
       return text.append("\nNothing was changed.\n").toString();

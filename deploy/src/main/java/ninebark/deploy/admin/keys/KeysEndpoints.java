@@ -88,6 +88,7 @@ public record KeysEndpoints(
     if (found.isEmpty()) {
       return Response.error(404, "there is no such KMS key");
     }
+    request.sender().ifPresent(sender -> sender.require("kms:ScheduleKeyDeletion", found.get()));
     if (found.get().managed || found.get().deletion.isPresent()) {
       return Response.error(
           409,

@@ -56,6 +56,7 @@ public record OriginEndpoints(Index index, Origins origins) {
     if (bucket.isEmpty()) {
       return Response.error(404, "there is no such bucket");
     }
+    requireRights(request);
     try {
       origins.set(bucket.get(), address);
     } catch (S3Exception refused) {
@@ -69,8 +70,16 @@ public record OriginEndpoints(Index index, Origins origins) {
     if (bucket.isEmpty()) {
       return Response.error(404, "there is no such bucket");
     }
+    requireRights(request);
     origins.remove(bucket.get().id());
     return reply(bucket.get());
+  }
+
+  /** An origin adds objects to its bucket, and learns the names of those that clients request. */
+  private static void requireRights(Request request) throws IOException {
+    var bucket = request.parameter(BUCKET).orElseThrow();
+    request.require("s3:PutObject", bucket, "*");
+    request.require("s3:ListBucket", bucket, "");
   }
 
   private Response reply(Bucket bucket) throws IOException {

@@ -2,8 +2,8 @@ package ninebark.deploy.admin.recover;
 
 import java.util.List;
 import java.util.Optional;
+import ninebark.deploy.setup.text.Terminal;
 import ninebark.metadata.RestoreHold;
-import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -46,7 +46,7 @@ record HoldView(
             : "\nThis happens when it resumes:");
     // The names of rules are from clients, and must not control the terminal.
     effects.forEach(
-        effect -> text.append("\n  " + effect.subject + ": " + Texts.withoutControls(effect.text)));
+        effect -> text.append("\n  " + effect.subject + ": " + Terminal.printable(effect.text)));
     return text.toString();
   }
 }

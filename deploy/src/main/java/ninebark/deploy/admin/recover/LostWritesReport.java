@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import ninebark.deploy.setup.text.Terminal;
 import ninebark.lifecycle.backup.ArchiveFiles;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Content;
@@ -31,7 +32,6 @@ import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.shard.RocksMemory;
-import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -61,7 +61,7 @@ public final class LostWritesReport {
     this.index = index;
     this.target = target;
     // Keys are from clients, and must not control the terminal.
-    this.out = line -> out.accept(Texts.withoutControls(line));
+    this.out = line -> out.accept(Terminal.printable(line));
   }
 
   /** Returns false if a replica could not be read, or an object could not be saved. */

@@ -22,7 +22,6 @@ import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.ChangeFeed;
 import ninebark.storagenode.failure.Failures;
-import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -273,8 +272,7 @@ public final class ReplicateCommand extends CommandGroup {
                     each.versionId(),
                     each.target().replace(ChangeFeed.REPLICATION + ":", ""),
                     each.reason());
-        // Keys are from clients, and must not control the terminal.
-        report(Texts.withoutControls(line));
+        report(Terminal.printable(line));
       }
       count += page.versions().size();
       page.next().ifPresent(key -> parameters.put(ReplicateEndpoints.AFTER, key));

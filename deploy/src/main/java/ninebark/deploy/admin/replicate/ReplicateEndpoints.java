@@ -59,6 +59,7 @@ public record ReplicateEndpoints(
   static final String STOP = "/replication/stop";
   static final String MISSING = "/replication/missing";
   static final String FORGET = "/replication/forget";
+  private static final String REPLICATE = "s3:PutReplicationConfiguration";
   static final String AFTER = "after";
   static final String BUCKET = "bucket";
   static final String ENDPOINT = "endpoint";
@@ -226,6 +227,7 @@ public record ReplicateEndpoints(
     if (bucket.isEmpty()) {
       return Response.error(404, "there is no such bucket");
     }
+    request.require(REPLICATE, bucket.get().name().value(), "");
     try {
       // The command has checked the address, but the console has not.
       var _ = StoreAddress.endpoint("address", other.address().endpoint());
@@ -252,6 +254,7 @@ public record ReplicateEndpoints(
     if (bucket.isEmpty()) {
       return Response.error(404, "there is no such bucket");
     }
+    request.require(REPLICATE, bucket.get().name().value(), "");
     buckets.stop(bucket.get(), request.parameter(ENDPOINT).orElse(""));
     return Response.json(
         new ReplicationView(

@@ -239,6 +239,6 @@ public final class RewindCommand implements Callable<Integer> {
   }
 
   private static String keyOf(XmlElement element) {
-    return PercentCoding.decodeQuery(element.required("Key")).orElseThrow();
+    return Terminal.printable(PercentCoding.decodeQuery(element.required("Key")).orElseThrow());
   }
 }

@@ -24,6 +24,22 @@ public record Finding(Level level, String what, String remedy, String kind, Stri
     CRITICAL
   }
 
+  /** Who can bring a finding about. */
+  public enum Cause {
+    /** Only a fault of the store, or its owner. */
+    STORE,
+    /**
+     * Also a user without administrative rights. Such a finding says nothing about the drives, so
+     * it neither stops the heartbeat nor holds back the advice about them.
+     */
+    TENANT
+  }
+
+  /** Returns who can cause this finding. Only the server knows all kinds, so only it may ask. */
+  public Cause cause() {
+    return FindingText.valueOf(kind).cause();
+  }
+
   public static Level worst(Collection<Finding> findings) {
     return findings.stream().map(Finding::level).max(Comparator.naturalOrder()).orElse(Level.OK);
   }

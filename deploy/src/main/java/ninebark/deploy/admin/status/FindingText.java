@@ -3,6 +3,7 @@ package ninebark.deploy.admin.status;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import java.util.Locale;
+import ninebark.deploy.admin.status.Finding.Cause;
 import ninebark.deploy.admin.status.Finding.Level;
 import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.text.Texts;
@@ -77,6 +78,7 @@ public enum FindingText {
       "no action is needed if you have reported the bug, because such a command has no effect"),
   PARTITION_BUSY(
       Level.WARNING,
+      Cause.TENANT,
       "partition {1} of the index {has too much load: 12000 of 10000 requests/s}",
       "wait: it is split automatically if this continues; a split cannot relieve a single hot"
           + " key, so spread such requests over more keys"),
@@ -335,6 +337,7 @@ public enum FindingText {
           + " after the rotation"),
   KEY_DELETION(
       Level.WARNING,
+      Cause.TENANT,
       "{KMS key photos is deleted in 5 d}",
       "to keep it: 'aws kms cancel-key-deletion --key-id KEY'"),
   ROOT_KEY_WITHOUT_COPY(
@@ -376,6 +379,7 @@ public enum FindingText {
 
   QUOTA_ALMOST_FULL(
       Level.WARNING,
+      Cause.TENANT,
       "{bucket photos} uses {95 %} of its quota{}",
       "delete objects, or raise the quota; see 'ninebark bucket quota show'"),
   CLOCK_DIFFERS(
@@ -442,6 +446,7 @@ public enum FindingText {
           + " automatically"),
   NOTIFICATIONS_FAIL(
       Level.WARNING,
+      Cause.TENANT,
       "notifications of {bucket photos} to {arn:minio:sqs::thumbnails:webhook} have been failing"
           + " for {5 min}: {connection refused}{}",
       "repair the receiver, or correct its address in the configuration; the waiting"
@@ -505,6 +510,7 @@ public enum FindingText {
       "no action is needed: the sites are compared regularly, and after each restart"),
   DELIVERY_REFUSED(
       Level.WARNING,
+      Cause.TENANT,
       "{the access log of bucket photos cannot be stored in bucket logs: Access Denied}{}",
       "correct the policy of the target bucket; if log lines are being dropped, limit the request"
           + " rate of the account"),
@@ -524,13 +530,23 @@ public enum FindingText {
   private static final Pattern HOLE = Pattern.compile("\\{([^}]*)}");
 
   private final Level level;
+  private final Cause cause;
   private final String what;
   private final String remedy;
 
   FindingText(Level level, String what, String remedy) {
+    this(level, Cause.STORE, what, remedy);
+  }
+
+  FindingText(Level level, Cause cause, String what, String remedy) {
+    this.cause = cause;
     this.level = level;
     this.what = what;
     this.remedy = remedy;
+  }
+
+  Cause cause() {
+    return cause;
   }
 
   /**

@@ -66,6 +66,7 @@ final class Findings {
   private static final Duration UNDECIDED_WARNING = Duration.ofMinutes(5);
 
   private static final int SHOWN_BUCKETS = 5;
+  private static final int SHOWN_KEYS = 5;
 
   /** In a larger store, other disks can take over the data of an offline one. */
   private static final int SMALL_STORE_DISKS = 64;
@@ -513,7 +514,16 @@ final class Findings {
     if (!keys.isSaved()) {
       report(FindingText.ROOT_KEY_NOT_SAVED);
     }
-    keys.deletions().forEach(deletion -> report(FindingText.KEY_DELETION, deletion));
+    var deletions = keys.deletions();
+    deletions.stream()
+        .limit(SHOWN_KEYS)
+        .forEach(deletion -> report(FindingText.KEY_DELETION, deletion));
+    if (deletions.size() > SHOWN_KEYS) {
+      report(
+          FindingText.KEY_DELETION,
+          "further KMS keys will be destroyed (%d); 'ninebark keys kms list' shows them"
+              .formatted(deletions.size() - SHOWN_KEYS));
+    }
     if (!keys.hasBackup()) {
       boolean isOverdue = keys.isBackupDue() && hasSeveralDrives();
       report(isOverdue ? FindingText.ROOT_KEY_COPY_OVERDUE : FindingText.ROOT_KEY_WITHOUT_COPY);

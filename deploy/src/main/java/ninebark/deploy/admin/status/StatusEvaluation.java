@@ -82,12 +82,20 @@ record StatusEvaluation(
   private StatusEvaluation withFindings(List<Finding> first, List<Finding> last) {
     var all =
         Stream.concat(first.stream(), last.stream())
-            .sorted(Comparator.comparing(Finding::level).reversed());
+            .sorted(Comparator.comparing(Finding::level).reversed().thenComparing(Finding::cause));
     return new StatusEvaluation(snapshot, all.toList(), kinds, azs);
   }
 
   Finding.Level health() {
     return Finding.worst(findings);
+  }
+
+  /** Returns true if something needs attention, but a tenant can have caused all of it. */
+  boolean hasOnlyTenantWarnings() {
+    return health() != Finding.Level.OK
+        && findings.stream()
+            .allMatch(
+                one -> one.level() == Finding.Level.OK || one.cause() == Finding.Cause.TENANT);
   }
 
   /** Returns the state in one line, with the most important finding. */

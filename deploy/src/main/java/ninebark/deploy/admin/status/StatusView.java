@@ -25,6 +25,7 @@ import ninebark.storagenode.placement.FaultTolerance;
  * The state of the store, as {@code GET /status} returns it. Bytes include parity; disks on one
  * device count once.
  *
+ * @param hasOnlyTenantWarnings true if the health is not OK only for what a tenant can cause
  * @param rebuildSeconds the time in which the slowest drive would be rebuilt
  * @param durability the nines of the store in its present state
  * @param hasLocalDisks true if all disks are in the server that responds, false if storage nodes
@@ -34,6 +35,7 @@ import ninebark.storagenode.placement.FaultTolerance;
 public record StatusView(
     Instant at,
     Finding.Level health,
+    boolean hasOnlyTenantWarnings,
     String headline,
     String endpoint,
     List<Finding> findings,
@@ -188,6 +190,7 @@ public record StatusView(
     return new StatusView(
         snapshot.at(),
         now.health(),
+        now.hasOnlyTenantWarnings(),
         now.headline(),
         endpoint,
         now.findings(),

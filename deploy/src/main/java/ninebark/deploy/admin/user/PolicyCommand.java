@@ -10,6 +10,7 @@ import java.util.concurrent.Callable;
 import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.access.policy.PolicyKind;
 import ninebark.gateway.http.error.S3Exception;
+import ninebark.gateway.services.admin.ActionRisk;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -48,13 +49,25 @@ public final class PolicyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var mistakes = mistakes(kind, Files.readString(file));
+    var text = Files.readString(file);
+    var mistakes = mistakes(kind, text);
     var out = spec.commandLine().getOut();
     mistakes.forEach(mistake -> out.println(file + ": " + mistake));
     if (mistakes.isEmpty()) {
       out.println(file + ": no mistakes");
     }
+    warning(text).ifPresent(warning -> out.println(file + ": warning: " + warning));
     return mistakes.isEmpty() ? 0 : 1;
+  }
+
+  private Optional<String> warning(String text) {
+    try {
+      return kind == PolicyKind.IDENTITY
+          ? ActionRisk.warning(JSON.readTree(text))
+          : Optional.empty();
+    } catch (JacksonException notJson) {
+      return Optional.empty();
+    }
   }
 
   private static List<String> mistakes(PolicyKind kind, String text) {

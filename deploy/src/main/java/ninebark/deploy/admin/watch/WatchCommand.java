@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.client.GatewayOptions;
+import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
@@ -203,6 +204,6 @@ public final class WatchCommand implements Callable<Integer> {
             event.get("eventTime").asString(),
             event.get("eventName").asString().substring("s3:".length()),
             object.has("size") ? Amounts.bytes(object.get("size").asLong()) : "-",
-            URLDecoder.decode(object.get("key").asString(), UTF_8));
+            Terminal.printable(URLDecoder.decode(object.get("key").asString(), UTF_8)));
   }
 }

@@ -27,7 +27,7 @@ public final class Table {
     return switch (cell) {
       case Instant at -> at.truncatedTo(ChronoUnit.SECONDS).toString();
       case Enum<?> constant -> constant.name().toLowerCase(Locale.ROOT).replace('_', ' ');
-      default -> cell.toString();
+      default -> Terminal.printable(cell.toString());
     };
   }
 

@@ -1,10 +1,14 @@
 package ninebark.deploy.setup.text;
 
 import com.google.re2j.Pattern;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import ninebark.gateway.record.LogText;
 import ninebark.storagenode.text.Texts;
 
 /** The terminal at which a person runs a command. */
@@ -27,9 +31,56 @@ public final class Terminal {
         lines.append(line.stripTrailing()).append('\n');
         line = " ".repeat(label.length());
       }
-      line += word + " ";
+      line += printable(word) + " ";
     }
     return lines + line.stripTrailing() + "\n";
+  }
+
+  /**
+   * Returns a text that a client may have chosen, such as the key of an object, for one line of a
+   * terminal. Control characters and those that change the direction of text become escapes.
+   */
+  public static String printable(String text) {
+    return escape(text, "");
+  }
+
+  /**
+   * Returns a writer that escapes the same characters, except for tabs and line feeds. It protects
+   * the terminal from a name that a command has not passed through {@link #printable}. JSON keeps
+   * its meaning, because it has such characters only in strings, where it knows these escapes.
+   */
+  public static PrintWriter guarded(PrintWriter terminal) {
+    return new PrintWriter(
+        new Writer() {
+          @Override
+          public void write(char[] text, int offset, int length) {
+            terminal.write(escape(new String(text, offset, length), "\t\n"));
+          }
+
+          @Override
+          public void flush() {
+            terminal.flush();
+          }
+
+          @Override
+          public void close() {
+            terminal.close();
+          }
+        },
+        true);
+  }
+
+  private static String escape(String text, String kept) {
+    var escaped = new StringBuilder(text.length());
+    for (int at = 0; at < text.length(); at++) {
+      char next = text.charAt(at);
+      if (LogText.isDeceptive(next) && kept.indexOf(next) < 0) {
+        escaped.append("\\u").append(HexFormat.of().toHexDigits(next));
+      } else {
+        escaped.append(next);
+      }
+    }
+    return escaped.toString();
   }
 
   /** Returns false in scripts and services. */

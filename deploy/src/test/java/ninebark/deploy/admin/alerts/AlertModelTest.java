@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.status.Finding;
 import ninebark.deploy.admin.status.FindingText;
@@ -113,6 +114,53 @@ class AlertModelTest {
         }
       }
     }
+  }
+
+  @Test
+  void tenants_cause_few_messages_and_neither_stop_the_heartbeat_nor_delay_a_fault() {
+    var world = new World(Seeds.choose());
+    world.story = "-Dninebark.seed=" + world.seed;
+    var kinds =
+        List.<IntFunction<Finding>>of(
+            number -> FindingText.KEY_DELETION.with("KMS key k" + number + " is deleted in 5 d"),
+            number -> FindingText.QUOTA_ALMOST_FULL.with("bucket b" + number, "95 %", ""),
+            number -> FindingText.DELIVERY_REFUSED.with("the log of b" + number + " is lost", ""),
+            number ->
+                FindingText.NOTIFICATIONS_FAIL.with("bucket b" + number, "x", "5 min", "y", ""),
+            number -> FindingText.PARTITION_BUSY.with(number, "has too much load"));
+
+    // For eight hours, a new problem lasts just long enough for an alert, and then for an
+    // all-clear.
+    for (int turn = 0; turn < 20; turn++) {
+      world.common.add(kinds.get(turn % kinds.size()).apply(turn));
+      world.pass(7 * MINUTE);
+      assertThat(world.gateways).as(world.story).allMatch(one -> one.dispatch.isWell());
+      world.common.clear();
+      world.pass(17 * MINUTE);
+    }
+
+    assertThat(world.phone).as(world.story).hasSizeBetween(2, 8);
+    world.common.add(kinds.getFirst().apply(99));
+    world.loseDrive("d1");
+    assertThat(world.gateways).as(world.story).noneMatch(one -> one.dispatch.isWell());
+  }
+
+  @Test
+  void what_tenants_add_during_the_pause_is_reported_after_it_in_one_message() {
+    var world = new World(Seeds.choose());
+    world.story = "-Dninebark.seed=" + world.seed;
+    for (var bucket : List.of("first", "second", "third")) {
+      world.common.add(FindingText.QUOTA_ALMOST_FULL.with("bucket " + bucket, "95 %", ""));
+      world.pass(10 * MINUTE);
+    }
+    world.pass(3 * HOUR);
+
+    assertThat(world.phone).as(world.story).hasSize(2);
+    assertThat(world.phone.getLast().text()).contains("second", "third");
+    world.common.clear();
+    world.pass(3 * HOUR);
+    assertThat(world.phone.getLast().type()).as(world.story).isEqualTo(RESOLVED);
+    world.assertRest();
   }
 
   @Test

@@ -80,6 +80,32 @@ public final class MinioPolicy {
           Map.entry("admin:AttachUserOrGroupPolicy", ATTACH),
           Map.entry("admin:UpdatePolicyAssociation", ATTACH));
 
+  /**
+   * The condition key with the action of MinIO that allows a call of its admin API. It has the form
+   * of a provider's claim, because release 0.4.0 can parse those, and then never finds a value.
+   */
+  public static final String ACTION_KEY = "minio.admin:action";
+
+  /**
+   * Actions whose counterparts allow more than they do in MinIO. They are granted only under the
+   * condition {@link #ACTION_KEY}, whereas a prohibition takes the whole counterpart away.
+   */
+  private static final Set<String> NARROWER =
+      Set.of(
+          "admin:CreateUser",
+          "admin:DataUsageInfo",
+          "admin:DeleteUser",
+          "admin:DisableUser",
+          "admin:EnableUser",
+          "admin:GetBucketQuota",
+          "admin:RemoveServiceAccount",
+          "admin:ServerInfo",
+          "admin:SetBucketQuota",
+          "admin:UpdateServiceAccount");
+
+  /** Actions whose calls this store does not have, so that only their prohibition has an effect. */
+  private static final Set<String> WITHOUT_CALLS = Set.of("admin:Heal", "admin:StorageInfo");
+
   /** The condition key that distinguishes users with permanent keys from sessions. */
   private static final String TYPE = "aws:PrincipalType";
 
@@ -141,11 +167,15 @@ public final class MinioPolicy {
       if (conditions.isEmpty() || isOnlyForOthers(statement)) {
         continue;
       }
-      var to = statements.addObject();
-      translate(statement, to, missing);
+      var to = JsonNodeFactory.instance.objectNode();
+      var narrower = translate(statement, to, missing);
       if (!conditions.get().isEmpty()) {
         to.set("Condition", conditions.get());
       }
+      if (narrower.isEmpty() || !to.path("Action").isEmpty()) {
+        statements.add(to);
+      }
+      narrower.forEach(action -> statements.add(onlyForCallsOf(action, to)));
       var id = statement.path("Sid").asString("");
       if (!id.isEmpty() && ids.add(id)) {
         ((ObjectNode) statements.get(statements.size() - 1)).put("Sid", id);
@@ -154,7 +184,24 @@ public final class MinioPolicy {
     return translated;
   }
 
-  private static void translate(JsonNode from, ObjectNode to, Consumer<String> missing) {
+  /** Returns the actions of MinIO's admin API that have a counterpart, sorted. */
+  public static List<String> adminActions() {
+    return ACTIONS.keySet().stream()
+        .filter(action -> action.startsWith("admin:") && !WITHOUT_CALLS.contains(action))
+        .sorted()
+        .toList();
+  }
+
+  /** Returns a copy of a statement that allows only the calls of one action of MinIO. */
+  private static ObjectNode onlyForCallsOf(String action, ObjectNode statement) {
+    var copy = statement.deepCopy();
+    ACTIONS.get(action).stream().sorted().forEach(copy.putArray("Action")::add);
+    object(object(copy, "Condition"), "StringEquals").put(ACTION_KEY, action);
+    return copy;
+  }
+
+  /** Translates a statement, and returns those of its actions that need one of their own. */
+  private static Set<String> translate(JsonNode from, ObjectNode to, Consumer<String> missing) {
     var effect = from.path("Effect").asString("");
     boolean isDeny = effect.equals("Deny");
     to.put("Effect", effect);
@@ -166,13 +213,19 @@ public final class MinioPolicy {
     // Where actions take rights away, an unknown one takes all rights of administrators.
     boolean isRestriction = isDeny != isNegated;
     var translated = new LinkedHashSet<String>();
+    var narrower = new LinkedHashSet<String>();
     for (var action : actions) {
       if (action.equals(LIST) && !isRestriction) {
         translated.add(LIST);
         translated.add("s3:ListBucketVersions");
         continue;
       }
-      if (ACTIONS.containsKey(action)) {
+      boolean isGranted = !isDeny && !isNegated;
+      if (isGranted && NARROWER.contains(action)) {
+        narrower.add(action);
+        continue;
+      }
+      if (ACTIONS.containsKey(action) && !(isGranted && WITHOUT_CALLS.contains(action))) {
         ACTIONS.get(action).stream().sorted().forEach(translated::add);
         continue;
       }
@@ -204,6 +257,7 @@ public final class MinioPolicy {
     } else {
       to.put("Resource", "*");
     }
+    return narrower;
   }
 
   /**

@@ -266,6 +266,23 @@ public record Policy(List<Statement> statements) {
     return false;
   }
 
+  /** Returns this policy as if each condition of an Allow held, and none of a Deny. */
+  public Policy atItsWidest() {
+    return new Policy(
+        statements.stream()
+            .filter(each -> each.effect == Effect.ALLOW || each.conditions.isEmpty())
+            .map(
+                each ->
+                    new Statement(
+                        each.id,
+                        each.effect,
+                        each.principals,
+                        each.actions,
+                        each.resources,
+                        List.of()))
+            .toList());
+  }
+
   /** Returns a policy with the statements of both. */
   public Policy and(Policy other) {
     return new Policy(Stream.concat(statements.stream(), other.statements.stream()).toList());

@@ -50,6 +50,7 @@ public final class AdminAuthorizer {
 
   private final Identities identities;
   private final AccountId owner;
+  private final BucketRights buckets;
   private final InstantSource clock;
   private final SignatureVerifier verifier;
   private final String processId = UUID.randomUUID().toString();
@@ -60,7 +61,12 @@ public final class AdminAuthorizer {
    * @param owner the account that owns the store
    */
   public AdminAuthorizer(
-      Accounts localKeys, Identities identities, AccountId owner, InstantSource clock) {
+      Accounts localKeys,
+      Identities identities,
+      AccountId owner,
+      BucketRights buckets,
+      InstantSource clock) {
+    this.buckets = buckets;
     this.identities = identities;
     this.owner = owner;
     this.clock = clock;
@@ -84,7 +90,11 @@ public final class AdminAuthorizer {
    *
    * @param bodyHash the SHA-256 that the body must have, in hexadecimal
    */
-  record Accepted(Principal.Authenticated principal, String bodyHash, Instant time) {}
+  record Accepted(AdminSender sender, String bodyHash, Instant time) {
+    Principal.Authenticated principal() {
+      return sender.principal();
+    }
+  }
 
   /**
    * Verifies the signature of a request and the rights of its principal, before the body is read.
@@ -133,7 +143,14 @@ public final class AdminAuthorizer {
         exchange.headers(),
         origin(exchange, verified),
         now);
-    return new Accepted(verified.principal(), bodyHash, now);
+    var origin = origin(exchange, verified);
+    var conditions =
+        new RequestConditionValues(
+            ConditionSource.withoutBucket(verified.principal(), exchange.headers(), origin, now));
+    return new Accepted(
+        new AdminSender(verified.principal(), origin, conditions, identities, buckets),
+        bodyHash,
+        now);
   }
 
   private VerifiedSignature verified(Exchange exchange, QueryParameters query, Instant now)

@@ -30,8 +30,22 @@ public record AdminEndpoint(boolean isPost, AdminAction action, Cost cost, Handl
   /**
    * @param document the request body, or an empty string
    * @param accessKeyId the key that has signed the request
+   * @param sender empty if the process calls its own endpoint
    */
-  public record Request(QueryParameters query, String document, String accessKeyId) {
+  public record Request(
+      QueryParameters query, String document, String accessKeyId, Optional<AdminSender> sender) {
+    /** Creates a request of the process itself, which has all rights. */
+    public Request(QueryParameters query, String document, String accessKeyId) {
+      this(query, document, accessKeyId, Optional.empty());
+    }
+
+    /** Refuses the request unless its sender has a {@linkplain AdminSender right on a bucket}. */
+    public void require(String action, String bucket, String key) throws IOException {
+      if (sender.isPresent()) {
+        sender.get().require(action, bucket, key);
+      }
+    }
+
     public Optional<String> parameter(String name) {
       return query.first(name);
     }

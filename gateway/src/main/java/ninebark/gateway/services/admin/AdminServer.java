@@ -306,7 +306,9 @@ public final class AdminServer implements HttpService {
     }
     var document =
         PercentCoding.utf8(ByteBuffer.wrap(body)).orElseThrow(S3Error.INVALID_REQUEST::exception);
-    var request = new AdminEndpoint.Request(query, document, accepted.principal().accessKeyId());
+    var request =
+        new AdminEndpoint.Request(
+            query, document, accepted.principal().accessKeyId(), Optional.of(accepted.sender()));
     // An open console polls, and must not keep the store awake.
     return exchange.isReplaced() && !endpoint.isPost()
         ? endpoint.handler().handle(request)

@@ -43,6 +43,7 @@ import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.record.audit.AuditRules;
 import ninebark.gateway.services.admin.AdminAuthorizer;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.gateway.services.admin.BucketRights;
 import ninebark.gateway.services.iam.IamApi;
 import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
@@ -128,6 +129,7 @@ public final class Console implements HttpService {
    *
    * @param requests serves signed requests to S3, IAM and their relatives
    * @param openId logs people in at the organisation's provider
+   * @param rights lets the page offer only what is allowed
    * @param region that requests are signed for
    * @param port of the S3 listener
    */
@@ -136,7 +138,7 @@ public final class Console implements HttpService {
       IamApi sts,
       boolean hasDirectory,
       Optional<CodeLogin> openId,
-      Rights rights,
+      BucketRights rights,
       AuditLog audit,
       Identities identities,
       SecretBox secrets,
@@ -145,17 +147,6 @@ public final class Console implements HttpService {
       String region,
       int port,
       InstantSource clock) {}
-
-  /** Decides accesses that were not requested yet, so that the page offers only what is allowed. */
-  public interface Rights {
-    boolean isAllowed(
-        Principal principal,
-        RequestOrigin origin,
-        String action,
-        Optional<String> bucket,
-        String key)
-        throws IOException;
-  }
 
   private final Gateway gateway;
   private final HttpService admin;

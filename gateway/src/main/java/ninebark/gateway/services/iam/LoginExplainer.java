@@ -1,6 +1,7 @@
 package ninebark.gateway.services.iam;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -83,7 +84,8 @@ public final class LoginExplainer {
    *
    * @throws IllegalArgumentException if the store has no LDAP server
    */
-  public DirectoryLogin explainPassword(String user, String password) throws IOException {
+  public DirectoryLogin explainPassword(Optional<InetAddress> client, String user, String password)
+      throws IOException {
     var server =
         directory.orElseThrow(
             () -> new IllegalArgumentException("this store has no LDAP server for logins"));
@@ -91,7 +93,7 @@ public final class LoginExplainer {
     try {
       return new DirectoryLogin(
           Optional.empty(),
-          server.login(user, password).groups().stream()
+          identities.failedLogins().login(server, client, user, password).groups().stream()
               .collect(Collectors.toMap(group -> group, identities::policiesOfGroup)));
     } catch (LoginException refused) {
       return new DirectoryLogin(Optional.of(text(refused)), Map.of());

@@ -107,10 +107,10 @@ public final class KeyUseMonitor implements Worker.Owner, AutoCloseable {
         key.deletion);
   }
 
-  /** Returns descriptions of the keys that will be destroyed. */
+  /** Returns descriptions of the keys that will be destroyed, those with most data first. */
   public List<String> deletions() {
     return pending.values().stream()
-        .sorted(Comparator.comparing(KeyUse::arn))
+        .sorted(Comparator.comparingLong(KeyUse::bytes).reversed().thenComparing(KeyUse::arn))
         .map(
             key ->
                 "KMS key %s will be destroyed at %s, and with it %s (%s)"

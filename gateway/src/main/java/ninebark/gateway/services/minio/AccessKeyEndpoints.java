@@ -125,6 +125,14 @@ final class AccessKeyEndpoints {
         404, "XMinioInvalidIAMCredentials", "The specified service account is not found: " + id);
   }
 
+  /** Returns a call as one that an action of MinIO allows, unless the key is a user's first one. */
+  private static MinioCall onFurtherKey(
+      MinioCall call, MinioUsers minioUsers, String id, String minioAction) {
+    return minioUsers.draft().ownerOfAccessKey(id).filter(user -> user.name.equals(id)).isPresent()
+        ? call
+        : call.as(minioAction);
+  }
+
   /** Returns the user with a key, after checking that the caller has a right on the user. */
   private static User owner(MinioCall call, MinioUsers minioUsers, String id, String action) {
     var owner = minioUsers.draft().ownerOfAccessKey(id);
@@ -143,7 +151,13 @@ final class AccessKeyEndpoints {
     var action = isNewStatus ? "iam:UpdateAccessKey" : "iam:CreateAccessKey";
     return call.change(
         minioUsers -> {
-          var user = minioUsers.edit(owner(call, minioUsers, id, action));
+          var user =
+              minioUsers.edit(
+                  owner(
+                      onFurtherKey(call, minioUsers, id, "admin:UpdateServiceAccount"),
+                      minioUsers,
+                      id,
+                      action));
           user.keys.replaceAll(key -> key.id().equals(id) ? changed(given, key) : key);
           return S3Response.noContent();
         });
@@ -180,7 +194,13 @@ final class AccessKeyEndpoints {
     var id = call.required("accessKey");
     return call.change(
         minioUsers -> {
-          var user = minioUsers.edit(owner(call, minioUsers, id, "iam:DeleteAccessKey"));
+          var user =
+              minioUsers.edit(
+                  owner(
+                      onFurtherKey(call, minioUsers, id, "admin:RemoveServiceAccount"),
+                      minioUsers,
+                      id,
+                      "iam:DeleteAccessKey"));
           user.keys.removeIf(key -> key.id().equals(id));
           return S3Response.noContent();
         });

@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import ninebark.gateway.access.identities.IamException;
@@ -22,6 +23,8 @@ import ninebark.gateway.s3.condition.ConditionSource;
 import ninebark.gateway.s3.condition.RequestConditionValues;
 import ninebark.gateway.s3.targets.ReplicatedSettings;
 import ninebark.gateway.s3.targets.ReplicationTargets;
+import ninebark.gateway.services.admin.AdminSender;
+import ninebark.gateway.services.admin.BucketRights;
 import ninebark.gateway.services.iam.IamApi;
 import ninebark.gateway.services.minio.MinioCall.Endpoint;
 import ninebark.metadata.Index;
@@ -76,6 +79,7 @@ public final class MinioApi {
           Map.entry("metrics", "the address /metrics of the admin listener"));
 
   private final Identities identities;
+  private final BucketRights rights;
   private final SignatureVerifier verifier;
   private final Map<String, Endpoint> endpoints;
 
@@ -101,7 +105,9 @@ public final class MinioApi {
       SecretBox secrets,
       Index index,
       ReplicationTargets targets,
-      ReplicatedSettings settings) {
+      ReplicatedSettings settings,
+      BucketRights rights) {
+    this.rights = rights;
     this.identities = identities;
     this.verifier = new SignatureVerifier(identities, Optional.empty());
     var all = new HashMap<String, Endpoint>();
@@ -114,6 +120,11 @@ public final class MinioApi {
     new StoreEndpoints(index, () -> report().orElseThrow(S3Error.SERVICE_UNAVAILABLE::exception))
         .addTo(all);
     this.endpoints = Map.copyOf(all);
+  }
+
+  /** Returns the method and the name of each call of the admin API. */
+  public Set<String> routes() {
+    return endpoints.keySet();
   }
 
   /** Ends the start of the store, during which the health addresses report "not ready". */
@@ -225,6 +236,7 @@ public final class MinioApi {
             secretKey,
             conditions,
             identities,
+            new AdminSender(caller, request.origin(), conditions, identities, rights),
             request.now(),
             new AtomicBoolean());
     var response =

@@ -15,12 +15,14 @@ import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.access.identities.IdentityAccess;
 import ninebark.gateway.access.identities.IdentityDraft;
 import ninebark.gateway.access.policy.ConditionValues;
+import ninebark.gateway.access.policy.MinioPolicy;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.services.admin.AdminAction;
+import ninebark.gateway.services.admin.AdminSender;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Index;
 import tools.jackson.core.JacksonException;
@@ -47,6 +49,7 @@ record MinioCall(
     String secretKey,
     ConditionValues conditions,
     Identities identities,
+    AdminSender sender,
     Instant now,
     AtomicBoolean isAuthorized) {
   private static final JsonMapper JSON = new JsonMapper();
@@ -124,6 +127,24 @@ record MinioCall(
       // Reported below. The message of the cause may quote a secret.
     }
     throw invalid("The request body is not a JSON object.");
+  }
+
+  /**
+   * Returns this call as one that an action of MinIO allows. The translation of that action holds
+   * only under this condition, so it gives no right on other calls or in IAM's own protocol.
+   */
+  MinioCall as(String minioAction) {
+    return new MinioCall(
+        host,
+        parameters,
+        body,
+        caller,
+        secretKey,
+        key -> key.equals(MinioPolicy.ACTION_KEY) ? List.of(minioAction) : conditions.of(key),
+        identities,
+        sender,
+        now,
+        isAuthorized);
   }
 
   /** Requires a right of IAM or of the store. The root user has all of them. */

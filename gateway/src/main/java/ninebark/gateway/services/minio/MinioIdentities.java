@@ -19,6 +19,7 @@ import ninebark.gateway.access.identities.IdentityImport.Refusal;
 import ninebark.gateway.access.identities.IdentityImport.User;
 import ninebark.gateway.access.policy.MinioPolicy;
 import ninebark.gateway.http.message.HttpDates;
+import ninebark.gateway.services.admin.ActionRisk;
 import ninebark.gateway.services.minio.MinioArchive.Mapping;
 import ninebark.gateway.services.minio.MinioArchive.ServiceAccount;
 import tools.jackson.databind.JsonNode;
@@ -36,6 +37,8 @@ public final class MinioIdentities {
   private final List<Group> groups = new ArrayList<>();
   private final List<User> users = new ArrayList<>();
   private final List<Refusal> missing = new ArrayList<>();
+
+  private final List<Refusal> warnings = new ArrayList<>();
 
   /** Names of policies that need no import. */
   private final Set<String> builtIn = new HashSet<>();
@@ -58,6 +61,11 @@ public final class MinioIdentities {
   /** Returns what has no counterpart, after {@link #translate}. */
   public List<Refusal> missing() {
     return missing;
+  }
+
+  /** Returns the policies that allow more than their names suggest, after {@link #translate}. */
+  public List<Refusal> warnings() {
+    return warnings;
   }
 
   public IdentityImport translate() {
@@ -104,6 +112,8 @@ public final class MinioIdentities {
               } else if (used.contains(name) || !BuiltInPolicies.all().containsKey(name)) {
                 policies.add(new Policy(legal(name), translated.toString()));
                 noteActions(legal(name), actions);
+                ActionRisk.warning(document)
+                    .ifPresent(text -> warnings.add(new Refusal("policy", legal(name), text)));
               }
             });
   }

@@ -66,6 +66,26 @@ final class MinioUsers {
     return user.orElseThrow(() -> noSuchUser(name));
   }
 
+  /** Works like {@link #user(String, String)} for a call that an action of MinIO allows too. */
+  User user(String name, String action, String minioAction) {
+    authorize(name, action, minioAction);
+    return find(name).orElseThrow(() -> noSuchUser(name));
+  }
+
+  /**
+   * Requires a right on a user who need not exist. In MinIO, the actions on users apply neither to
+   * the root user nor to the id of a further access key, so here they do not either.
+   */
+  void authorize(String name, String action, String minioAction) {
+    var user = find(name);
+    boolean isUserOfMinio =
+        !name.equalsIgnoreCase(ROOT_KEYS)
+            && !isRoot(name)
+            && user.map(found -> found.name.equalsIgnoreCase(name)).orElse(true);
+    (isUserOfMinio ? call.as(minioAction) : call)
+        .authorize(action, user.map(this::arn).orElseGet(() -> arn(Kind.USER, name)));
+  }
+
   /** Returns the draft's own copy of a user, whose changes are committed. */
   User edit(User user) {
     return (User) draft.edit(Kind.USER, user.name);

@@ -48,7 +48,7 @@ record ReplicationEndpoints(Index index, ReplicationTargets targets, ReplicatedS
 
   /** Adds a target or changes the one of the same address, and returns its ARN. */
   private S3Response set(MinioCall call) throws IOException {
-    call.authorize(AdminAction.MANAGE_ORIGINS);
+    authorizeChange(call);
     var given = call.secretJson();
     if (!given.path("type").asString("").equals("replication")) {
       throw MinioCall.invalid("type: expected replication");
@@ -67,6 +67,12 @@ record ReplicationEndpoints(Index index, ReplicationTargets targets, ReplicatedS
             false);
     targets.add(call.bucket(index), target);
     return MinioCall.response(target.arn());
+  }
+
+  /** A target gets the objects of its bucket. */
+  private void authorizeChange(MinioCall call) throws IOException {
+    call.authorize(AdminAction.MANAGE_ORIGINS);
+    call.sender().require("s3:PutReplicationConfiguration", call.bucket(index).name().value(), "");
   }
 
   private S3Response merge(MinioCall call) throws IOException {
@@ -149,7 +155,7 @@ record ReplicationEndpoints(Index index, ReplicationTargets targets, ReplicatedS
   }
 
   private S3Response remove(MinioCall call) throws IOException {
-    call.authorize(AdminAction.MANAGE_ORIGINS);
+    authorizeChange(call);
     targets.remove(call.bucket(index), call.required("arn"));
     return S3Response.of(204, Headers.EMPTY);
   }

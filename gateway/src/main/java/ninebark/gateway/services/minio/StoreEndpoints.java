@@ -8,6 +8,7 @@ import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.minio.MinioCall.Endpoint;
+import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
@@ -43,7 +44,7 @@ final class StoreEndpoints {
   private record Use(long buckets, long objects, long versions, long bytes) {}
 
   private S3Response describeStore(MinioCall call) throws IOException {
-    call.authorize(AdminAction.GET_STATUS);
+    call.as("admin:ServerInfo").authorize(AdminAction.GET_STATUS);
     var summary = report.get().summary();
     var described = MinioCall.object().put("mode", ONLINE);
     var use = use(call, MinioCall.object());
@@ -130,7 +131,7 @@ final class StoreEndpoints {
   }
 
   private S3Response describeUse(MinioCall call) throws IOException {
-    call.authorize(AdminAction.GET_STATUS);
+    call.as("admin:DataUsageInfo").authorize(AdminAction.GET_STATUS);
     var described = MinioCall.object().put("lastUpdate", call.now().toString());
     var use = use(call, described.putObject("bucketsUsageInfo"));
     var disks = report.get().summary().nodes().stream().flatMap(node -> node.disks().stream());
@@ -150,10 +151,20 @@ final class StoreEndpoints {
             .put("freeCapacity", Math.max(0, capacity - used)));
   }
 
+  /** Returns the bucket of a call. MinIO has no other accounts, so its actions reach none. */
+  private Bucket bucket(MinioCall call, String minioAction, AdminAction action) throws IOException {
+    call.as(minioAction).authorize(action);
+    var bucket = call.bucket(index);
+    if (!bucket.owner().equals(call.caller().account())) {
+      call.authorize(action);
+    }
+    return bucket;
+  }
+
   private S3Response getQuota(MinioCall call) throws IOException {
-    call.authorize(AdminAction.GET_STATUS);
+    var bucket = bucket(call, "admin:GetBucketQuota", AdminAction.GET_STATUS);
     var described = MinioCall.object();
-    var quota = call.bucket(index).quota();
+    var quota = bucket.quota();
     quota
         .bytes()
         .ifPresent(
@@ -167,7 +178,7 @@ final class StoreEndpoints {
    * MinIO's clients do not know it, a second site does.
    */
   private S3Response setQuota(MinioCall call) throws IOException {
-    call.authorize(AdminAction.MANAGE_QUOTAS);
+    var bucket = bucket(call, "admin:SetBucketQuota", AdminAction.MANAGE_QUOTAS);
     var given = call.json();
     for (var unsupported : new String[] {"rate", "requests"}) {
       if (given.path(unsupported).asLong(0) > 0) {
@@ -176,7 +187,6 @@ final class StoreEndpoints {
       }
     }
     long bytes = Math.max(given.path("size").asLong(0), given.path("quota").asLong(0));
-    var bucket = call.bucket(index);
     var objects =
         given.has(OBJECTS)
             ? Optional.of(given.path(OBJECTS).asLong(0)).filter(limit -> limit > 0)

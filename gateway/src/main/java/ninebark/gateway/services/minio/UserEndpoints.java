@@ -90,9 +90,8 @@ final class UserEndpoints {
     return call.change(
         minioUsers -> {
           var existing = minioUsers.find(name);
-          var arn = existing.map(minioUsers::arn).orElseGet(() -> minioUsers.arn(Kind.USER, name));
-          call.authorize("iam:CreateUser", arn);
-          call.authorize("iam:CreateAccessKey", arn);
+          minioUsers.authorize(name, "iam:CreateUser", "admin:CreateUser");
+          minioUsers.authorize(name, "iam:CreateAccessKey", "admin:CreateUser");
           if (existing.isEmpty()) {
             minioUsers.draft().add(new User(), name, call.now());
           }
@@ -116,7 +115,11 @@ final class UserEndpoints {
     return call.change(
         minioUsers -> {
           var user =
-              minioUsers.edit(minioUsers.user(call.required("accessKey"), "iam:UpdateAccessKey"));
+              minioUsers.edit(
+                  minioUsers.user(
+                      call.required("accessKey"),
+                      "iam:UpdateAccessKey",
+                      isActive ? "admin:EnableUser" : "admin:DisableUser"));
           user.keys.replaceAll(key -> key.withActive(isActive));
           return S3Response.ok();
         });
@@ -125,7 +128,8 @@ final class UserEndpoints {
   private static S3Response removeUser(MinioCall call) throws IOException {
     return call.change(
         minioUsers -> {
-          var user = minioUsers.user(call.required("accessKey"), "iam:DeleteUser");
+          var user =
+              minioUsers.user(call.required("accessKey"), "iam:DeleteUser", "admin:DeleteUser");
           minioUsers.draft().delete(Kind.USER, user.name);
           return S3Response.ok();
         });

@@ -16,6 +16,7 @@ import com.unboundid.ldap.sdk.SimpleBindRequest;
 import com.unboundid.util.ssl.KeyStoreKeyManager;
 import com.unboundid.util.ssl.SSLUtil;
 import com.unboundid.util.ssl.TrustAllTrustManager;
+import java.net.InetAddress;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -262,6 +263,34 @@ class LdapLoginTest {
               session.header("x-ninebark-login", granted).build(),
               HttpResponse.BodyHandlers.ofString());
       assertThat(view.body()).contains(":federated-user/ldap/ann");
+    } finally {
+      admin.close(Duration.ZERO);
+    }
+  }
+
+  @Test
+  void all_entrances_and_all_spellings_of_a_name_share_one_limit_of_failed_logins()
+      throws Exception {
+    var admin = store.admin(Map.of());
+    var loopback = Optional.of(InetAddress.getLoopbackAddress());
+    try (var http = HttpClient.newHttpClient()) {
+      var console =
+          HttpRequest.newBuilder(
+                  URI.create("http://127.0.0.1:" + admin.address().getPort() + "/console/session"))
+              .header("x-ninebark-console", "1")
+              .POST(HttpRequest.BodyPublishers.ofString("{\"name\": \"Eve\", \"secret\": \"x\"}"))
+              .build();
+      for (int count = 0; count < 5; count++) {
+        assertThat(login(store, "EVE" + " ".repeat(count), "x")).contains("InvalidIdentityToken");
+        assertThat(http.send(console, HttpResponse.BodyHandlers.discarding()).statusCode())
+            .isEqualTo(403);
+      }
+
+      assertThat(login(store, "eve", "x")).contains("Throttling");
+      assertThat(http.send(console, HttpResponse.BodyHandlers.discarding()).statusCode())
+          .isEqualTo(503);
+      assertThatThrownBy(() -> store.explainer().logins().explainPassword(loopback, "eve", "x"))
+          .hasMessageContaining("Too many failed logins");
     } finally {
       admin.close(Duration.ZERO);
     }
