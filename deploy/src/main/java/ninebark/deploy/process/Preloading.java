@@ -23,7 +23,7 @@ final class Preloading {
   private static final String SNAPPY_FOLDER = "org.xerial.snappy.tempdir";
 
   /** Each class is followed by what it loads or opens. */
-  static final List<String> CLASSES =
+  private static final List<String> CLASSES =
       List.of(
           "org.xerial.snappy.Snappy", // Snappy, for inventories in Parquet
           "io.netty.handler.ssl.OpenSsl", // BoringSSL, for TLS
@@ -62,7 +62,7 @@ final class Preloading {
   private static void initializeClasses() {
     for (var name : CLASSES) {
       try {
-        Class.forName(name);
+        var _ = Class.forName(name);
       } catch (ClassNotFoundException | Error failure) {
         LOG.warn(
             "{} cannot be loaded, so the features that need it may fail until the next start",
