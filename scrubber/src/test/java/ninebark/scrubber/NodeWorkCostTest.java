@@ -144,6 +144,11 @@ class NodeWorkCostTest {
     }
 
     @Override
+    public void clearErrors(DiskId id) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public void cancelReplacement(DiskId id) {
       throw new UnsupportedOperationException();
     }

@@ -16,7 +16,7 @@ public enum DiskFault {
   OCCUPIED("the file system in its place has files; a new disk needs an empty one"),
   @Since(2)
   REBUILDING("its shard index is being rebuilt"),
-  /** Not sent to other machines, for which the disk is just full or offline. */
+  /** Not sent to machines with an earlier release, for which the disk is just full or offline. */
   @Since(4)
   SHORTAGE("it lacks free space, inodes, quota or file descriptors");
 

@@ -39,8 +39,13 @@ public interface DiskInspector {
   /**
    * Reads and checks the disk's shard index, and repairs the file with its identity.
    *
-   * <p>A damaged index is not repaired while the disk is in use. It is rebuilt from the containers
-   * when the disk is next opened.
+   * <p>A disk with a damaged index goes offline until it has rebuilt the index from its containers.
    */
   Inspection inspectIndex() throws IOException;
+
+  /**
+   * Makes a small synced write unless the drive has just completed one, so that the status of the
+   * disk is fresh afterwards. This wakes a sleeping drive.
+   */
+  default void probe() throws IOException {}
 }

@@ -1,5 +1,6 @@
 package ninebark.storagenode;
 
+import java.time.Duration;
 import java.util.Optional;
 import ninebark.storagenode.record.Since;
 
@@ -16,6 +17,10 @@ import ninebark.storagenode.record.Since;
  * @param containerCount containers, including the open one
  * @param damageCount damaged records and gaps found since the start
  * @param rebuiltPercent the progress while the fault is {@link DiskFault#REBUILDING}, otherwise 0
+ * @param errors present in the status that {@link Disks} return, unless an earlier release has the
+ *     disk, or its machine cannot be reached
+ * @param sinceVerified the time since the drive has last completed a write, which is the age of
+ *     this verdict; present like the errors, while the disk is open
  */
 public record DiskStatus(
     DiskState state,
@@ -27,7 +32,9 @@ public record DiskStatus(
     long reclaimableBytes,
     int containerCount,
     long damageCount,
-    @Since(2) int rebuiltPercent) {
+    @Since(2) int rebuiltPercent,
+    @Since(5) Optional<DriveErrors> errors,
+    @Since(5) Optional<Duration> sinceVerified) {
   /** The status of a disk that is offline for an unknown reason. */
   public static final DiskStatus OFFLINE = offline(Optional.empty());
 
@@ -38,6 +45,33 @@ public record DiskStatus(
   private static final int LOW_SPACE_DIVISOR = 32;
 
   private static final int COMPACTION_UNIT_DIVISOR = 128;
+
+  /** Creates a status without the errors and the age of the verdict. */
+  public DiskStatus(
+      DiskState state,
+      Optional<DiskFault> fault,
+      long capacityBytes,
+      long usedBytes,
+      long freeBytes,
+      long liveBytes,
+      long reclaimableBytes,
+      int containerCount,
+      long damageCount,
+      int rebuiltPercent) {
+    this(
+        state,
+        fault,
+        capacityBytes,
+        usedBytes,
+        freeBytes,
+        liveBytes,
+        reclaimableBytes,
+        containerCount,
+        damageCount,
+        rebuiltPercent,
+        Optional.empty(),
+        Optional.empty());
+  }
 
   /** Creates the status of a disk that is not rebuilding its shard index. */
   public DiskStatus(
@@ -61,6 +95,28 @@ public record DiskStatus(
         containerCount,
         damageCount,
         0);
+  }
+
+  /** Returns this status with what is known about the drive. */
+  public DiskStatus withDrive(Optional<DriveErrors> driveErrors, Optional<Duration> age) {
+    return new DiskStatus(
+        state,
+        fault,
+        capacityBytes,
+        usedBytes,
+        freeBytes,
+        liveBytes,
+        reclaimableBytes,
+        containerCount,
+        damageCount,
+        rebuiltPercent,
+        driveErrors,
+        age);
+  }
+
+  /** Returns what the errors say about the future of the drive. */
+  public DriveErrors.Trend trend() {
+    return errors.orElse(DriveErrors.NONE).trend();
   }
 
   /**
@@ -90,7 +146,7 @@ public record DiskStatus(
     return fault.equals(Optional.of(DiskFault.REBUILDING));
   }
 
-  /** Returns this status without the faults that members of earlier releases cannot decode. */
+  /** Returns this status without the parts that members of earlier releases cannot decode. */
   public DiskStatus forPeers() {
     return isRebuilding() || fault.equals(Optional.of(DiskFault.SHORTAGE))
         ? new DiskStatus(
@@ -103,7 +159,7 @@ public record DiskStatus(
             reclaimableBytes,
             containerCount,
             damageCount)
-        : this;
+        : withDrive(Optional.empty(), Optional.empty());
   }
 
   /** Returns the reason why the disk is suspect or offline, for operators. */

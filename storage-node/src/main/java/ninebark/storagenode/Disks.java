@@ -31,6 +31,9 @@ public interface Disks extends AutoCloseable {
   /** Cancels an unfinished replacement and opens the disk as it is. */
   void cancelReplacement(DiskId id) throws IOException;
 
+  /** Sets the {@link DriveErrors} of a disk back to zero, durably. */
+  void clearErrors(DiskId id) throws IOException;
+
   Collection<? extends ShardDisk> all();
 
   @Override

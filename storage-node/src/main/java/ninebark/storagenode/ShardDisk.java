@@ -86,9 +86,18 @@ public interface ShardDisk extends AutoCloseable {
    *
    * @param into native memory; its content is undefined when the read fails
    * @throws ShardMissingException if the disk does not hold the shard
-   * @throws ShardDamagedException if the disk holds other bytes than were written
+   * @throws ShardDamagedException if the disk holds other bytes than were written, or cannot read
+   *     them although it otherwise works
    */
   void read(ShardKey key, int offset, MemorySegment into) throws IOException;
+
+  /**
+   * Reads like {@link #read}, but a local disk asks its drive even if the page cache has the bytes.
+   * Only such a read shows that a shard would survive a restart.
+   */
+  default void readFromDrive(ShardKey key, int offset, MemorySegment into) throws IOException {
+    read(key, offset, into);
+  }
 
   /**
    * Returns the bytes of a shard that are in memory, for readers that authenticate what they read.

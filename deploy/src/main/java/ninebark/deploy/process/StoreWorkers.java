@@ -16,6 +16,7 @@ import ninebark.deploy.admin.lifecycle.DocumentRules;
 import ninebark.deploy.membership.EarlierCodes;
 import ninebark.deploy.setup.config.AvailableMemory;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.plan.Planning;
 import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.access.AccessRecorder;
@@ -39,12 +40,14 @@ import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.scrubber.Scrubber;
 import ninebark.scrubber.failover.DiskFailover;
+import ninebark.scrubber.failover.FailingDrives;
 import ninebark.scrubber.rebalance.Rebalancer;
 import ninebark.scrubber.rebalance.StripeRebalancer;
 import ninebark.scrubber.scrub.ScrubbedStore;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.ClientTraffic;
+import ninebark.storagenode.planner.StorePlanner;
 import ninebark.storagenode.stripe.StripeCache;
 import ninebark.storagenode.stripe.StripeConfig;
 import ninebark.storagenode.stripe.StripeStore;
@@ -71,6 +74,7 @@ final class StoreWorkers {
   final ClientTraffic traffic = new ClientTraffic();
   final Scrubber scrubber;
   final DiskFailover diskFailover;
+  private final FailingDrives failingDrives;
   final Rebalancer rebalancer;
   final StripeRebalancer stripeRebalancer;
   final StripeStore stripes;
@@ -101,6 +105,7 @@ final class StoreWorkers {
     diskFailover = resources.add(diskFailover());
     // Before the first status is requested.
     diskFailover.noteDisks();
+    failingDrives = resources.add(failingDrives());
     rebalancer = resources.add(rebalancer());
 
     snapshots =
@@ -158,6 +163,7 @@ final class StoreWorkers {
   void start() {
     scrubber.start(core.index().activity());
     diskFailover.start();
+    failingDrives.start();
     rebalancer.start();
     stripeRebalancer.start();
     snapshots.ifPresent(IndexSnapshots::start);
@@ -252,6 +258,16 @@ final class StoreWorkers {
         () -> scrubber.check().request(),
         config.repair(),
         config.rebalance().internal().pollInterval());
+  }
+
+  private FailingDrives failingDrives() {
+    var kind = host.isInCluster() ? StorePlanner.Kind.CLUSTER : StorePlanner.Kind.SERVER;
+    var planning = new Planning(core.index(), config, kind);
+    return new FailingDrives(
+        core.map(),
+        core.disks()::status,
+        (map, disk) -> planning.planner().drain(map, List.of(disk), planning.stored(), false),
+        isBackgroundLeader);
   }
 
   private Rebalancer rebalancer() {

@@ -34,7 +34,7 @@ final class Faults {
     SLOW_DISK,
     /** A disk has no more space. */
     FULL_DISK,
-    /** Bits of one disk, always the same, are changed. */
+    /** On one disk, always the same, bits change and sectors become unreadable for good. */
     DAMAGE,
     /** The wall clock of one process or of all jumps by minutes or years, in either direction. */
     CLOCK,

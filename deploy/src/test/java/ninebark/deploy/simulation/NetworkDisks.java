@@ -504,6 +504,11 @@ final class NetworkDisks implements Disks {
   }
 
   @Override
+  public void clearErrors(DiskId id) throws IOException {
+    throw new InterruptedIOException("no owner of the simulation clears errors");
+  }
+
+  @Override
   public void cancelReplacement(DiskId id) throws IOException {
     throw new InterruptedIOException("drives are replaced by the simulation");
   }

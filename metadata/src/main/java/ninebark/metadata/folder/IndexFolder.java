@@ -8,9 +8,12 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rocks.AppliedPosition;
+import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.Reserve;
 
@@ -145,9 +148,33 @@ public final class IndexFolder implements AutoCloseable {
   }
 
   private static void write(Path file, String replica, UUID group) throws IOException {
-    ChecksummedText.write(
-        file, "ninebark-index " + VERSION + "\ngroup " + group + "\nreplica " + replica + "\n");
+    ChecksummedText.write(file, identityLines(replica, group));
     Folders.sync(file.toAbsolutePath().getParent().getParent());
+  }
+
+  private static String identityLines(String replica, UUID group) {
+    return "ninebark-index " + VERSION + "\ngroup " + group + "\nreplica " + replica + "\n";
+  }
+
+  /** Repairs the identity, which no other replica could restore. */
+  public void scrubIdentity() throws IOException {
+    ChecksummedText.scrub(
+        folder.resolve("identity"), VERSION, IDENTITY, identityLines(replica, group));
+  }
+
+  /**
+   * Reads the rows and the log of a replica from the drive, and describes the first bad sector.
+   *
+   * @throws IOException if the whole drive has failed
+   */
+  public static Optional<String> findBadSector(Path folder) throws IOException {
+    for (var part : List.of(rows(folder), folder.resolve("log"))) {
+      var file = BadSectors.findIn(part, folder);
+      if (file.isPresent()) {
+        return Optional.of("index file " + file.get() + ": the drive cannot read a part of it");
+      }
+    }
+    return Optional.empty();
   }
 
   private static UUID read(Path file, String replica) throws IOException {

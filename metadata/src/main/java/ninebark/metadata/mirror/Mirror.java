@@ -23,6 +23,8 @@ import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.rocks.TableFiles;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.Interruptibly;
+import ninebark.storagenode.file.BadSectorException;
+import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
@@ -424,6 +426,10 @@ final class Mirror implements AutoCloseable {
     try (var _ = DriveUse.begin(folder.getParent())) {
       var links = folder.resolve(SCRUBBED);
       try {
+        var badSector = BadSectors.findIn(folder, folder.getParent());
+        if (badSector.isPresent()) {
+          throw new BadSectorException(badSector.get());
+        }
         verifyLogAndLinkBase(links);
         RocksRowStore.inspect(links, memory);
       } finally {

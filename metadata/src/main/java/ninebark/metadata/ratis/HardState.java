@@ -75,9 +75,24 @@ public final class HardState {
   }
 
   private static void write(Path copy, Saved saved) throws IOException {
-    ChecksummedText.write(
-        copy,
-        "ninebark-hard-state " + VERSION + "\nterm " + saved.term + "\nvote " + saved.vote + "\n");
+    ChecksummedText.write(copy, lines(saved));
+  }
+
+  private static String lines(Saved saved) {
+    return "ninebark-hard-state "
+        + VERSION
+        + "\nterm "
+        + saved.term
+        + "\nvote "
+        + saved.vote
+        + "\n";
+  }
+
+  /** Repairs the copy, without which the replica could not start again. */
+  public synchronized void scrub() throws IOException {
+    if (exists()) {
+      ChecksummedText.scrub(copy, VERSION, LINES, lines(new Saved(savedTerm, savedVote)));
+    }
   }
 
   private record Saved(long term, String vote) {}

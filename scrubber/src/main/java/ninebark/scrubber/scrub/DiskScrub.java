@@ -1,6 +1,7 @@
 package ninebark.scrubber.scrub;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -17,9 +18,11 @@ import ninebark.scrubber.state.ScrubProgress;
 import ninebark.scrubber.state.StripeLoss;
 import ninebark.scrubber.throttle.BackgroundThrottle;
 import ninebark.scrubber.throttle.ShardBatch;
+import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
@@ -30,6 +33,7 @@ import ninebark.storagenode.background.Backlog;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.background.WorkerRounds;
+import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.task.DiskTask;
 import ninebark.storagenode.task.DiskTasks;
 import org.slf4j.Logger;
@@ -42,6 +46,9 @@ import org.slf4j.LoggerFactory;
  * identity. Only the findings come back. The {@link ParityCheck} compares some of their stripes.
  * Then it checks the disk's other files. It continues at its shard or container after a restart,
  * and after a change of the background leader.
+ *
+ * <p>A pass always ends. A shard that cannot be verified is handed to repair, which keeps it in its
+ * queue, and so in the status, until it has been read or reconstructed.
  *
  * <p>A pass has a schedule, which spreads it evenly over its interval. The further it falls behind,
  * the more of the disk's time it takes from busy clients.
@@ -65,6 +72,9 @@ final class DiskScrub implements Worker.Owner {
 
   /** Time until the next attempt while the scrub must wait. */
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+  /** A step that fails this often in a row, on a disk that otherwise works, is passed over. */
+  private static final int MAX_ATTEMPTS = 5;
 
   /** Longest wait before the read rate is computed again; a pass takes days. */
   private static final Duration MAX_WAIT = Duration.ofSeconds(10);
@@ -97,6 +107,9 @@ final class DiskScrub implements Worker.Owner {
   private volatile boolean isRequested;
   private volatile double bytesPerSecond;
 
+  /** The bytes per second at which the disk has read the last batch. */
+  private volatile double lastReadRate;
+
   /**
    * Bytes that the disk held when the last page was listed; asking for each read would cost too
    * much.
@@ -107,6 +120,9 @@ final class DiskScrub implements Worker.Owner {
   private volatile double scheduledShare = 1;
 
   private volatile int startsSeen;
+
+  /** The failures of the step at which the pass stands. Used by the scrub's own thread only. */
+  private int failureCount;
 
   /**
    * The passes of one disk.
@@ -183,9 +199,9 @@ final class DiskScrub implements Worker.Owner {
     return interval;
   }
 
-  /** Returns the current read rate, 0 between passes. */
+  /** Returns the current read rate, 0 between passes. Without a limit, it is that of the disk. */
   double bytesPerSecond() {
-    return progress().isDone() ? 0 : bytesPerSecond;
+    return progress().isDone() ? 0 : Math.min(bytesPerSecond, lastReadRate);
   }
 
   /** Returns how many damaged places were found since the start. */
@@ -317,8 +333,19 @@ final class DiskScrub implements Worker.Owner {
         return;
       }
       noteDone((double) progress.bytes() / Math.max(1, storedBytes), 0);
-      var batch = ShardBatch.first(ofPass.subList(at, ofPass.size()), BATCH_COUNT, BATCH_BYTES);
-      check(batch);
+      var batch =
+          ShardBatch.first(
+              ofPass.subList(at, ofPass.size()), failureCount > 0 ? 1 : BATCH_COUNT, BATCH_BYTES);
+      try {
+        check(batch);
+        failureCount = 0;
+      } catch (IOException failure) {
+        passOver(failure);
+        // After a failure, each batch has only one shard.
+        var key = batch.getFirst().key();
+        repairs.reportDamage(StripeLoss.of(key, clock.instant()));
+        progress = progress.checked(key, batch.getFirst().shardBytes(), 0);
+      }
       at += batch.size();
     }
     if (ofPass.size() < page.size()) {
@@ -330,6 +357,21 @@ final class DiskScrub implements Worker.Owner {
         progress = progress.wrap();
       }
     }
+  }
+
+  /**
+   * Returns if the pass must go on without the step that has failed, and otherwise throws the
+   * failure, so that the step is retried.
+   */
+  private void passOver(IOException failure) throws IOException {
+    var status = disks.apply(id).map(ShardDisk::status).orElse(DiskStatus.OFFLINE);
+    boolean isReadable =
+        status.state().isSound() || status.fault().equals(Optional.of(DiskFault.READ_ONLY));
+    if (!isReadable || failure instanceof InterruptedIOException || ++failureCount < MAX_ATTEMPTS) {
+      throw failure;
+    }
+    failureCount = 0;
+    LOG.error("disk {}: the scrub passes over a step that keeps failing", id, failure);
   }
 
   private Optional<ShardKey> beforeFirst() {
@@ -354,7 +396,7 @@ final class DiskScrub implements Worker.Owner {
             .mapToObj(batch::get)
             .toList();
     // This disk is read for the comparisons of the others as much as they are for its own.
-    took = took.plus(parity.compareDue(id, intact, progress));
+    took = took.plus(compareParity(intact));
     for (int at = 0; at < checkedCount; at++) {
       note(batch.get(at), Optional.ofNullable(faults.get(at)));
     }
@@ -364,10 +406,20 @@ final class DiskScrub implements Worker.Owner {
       // The pass continues at this shard, because it is not verified.
       throw faults.get(checkedCount).exception();
     }
+    lastReadRate = bytes * 1e9 / Math.max(1, took.toNanos());
     // Beside busy clients, a round can take days.
     rounds.clearFailure();
     speed.add(bytes, withRest(took, ScrubConfig.LATE_SHARE_PERCENT));
     throttle(bytes, began, took);
+  }
+
+  private Duration compareParity(List<StoredShard> intact) throws InterruptedException {
+    try {
+      return parity.compareDue(id, intact, progress);
+    } catch (IOException failure) {
+      LOG.warn("disk {}: the parity of some stripes is left to a later pass", id, failure);
+      return Duration.ZERO;
+    }
   }
 
   private void note(StoredShard shard, Optional<DiskTask.Fault> fault) {
@@ -423,7 +475,7 @@ final class DiskScrub implements Worker.Owner {
   /** Inspects the disk's other files. Returns false if the pass must stop before their end. */
   private boolean inspectFiles(DiskInspector inspector) throws IOException, InterruptedException {
     if (progress.lastInspected().isEmpty()) {
-      noteInspected(0, inspector.inspectIndex());
+      noteInspected(0, inspect(inspector::inspectIndex));
     }
     int last = progress.lastInspected().orElseThrow();
     var containers = inspector.containers();
@@ -437,11 +489,24 @@ final class DiskScrub implements Worker.Owner {
       }
       noteDone(1, (double) at / containers.size());
       long began = System.nanoTime();
-      var found = inspector.inspectContainer(container);
+      var found = inspect(() -> inspector.inspectContainer(container));
       noteInspected(container, found);
       throttle(found.bytes(), began, Duration.ofNanos(System.nanoTime() - began));
     }
     return true;
+  }
+
+  /** A file that cannot be inspected counts as a damaged place. */
+  private DiskInspector.Inspection inspect(Damage.Reading<DiskInspector.Inspection> step)
+      throws IOException {
+    try {
+      var found = step.read();
+      failureCount = 0;
+      return found;
+    } catch (IOException failure) {
+      passOver(failure);
+      return new DiskInspector.Inspection(0, 1, 0);
+    }
   }
 
   private void noteInspected(int container, DiskInspector.Inspection found) {

@@ -140,6 +140,28 @@ class DiskScrubTest {
   }
 
   @Test
+  void a_pass_ends_although_a_shard_and_a_container_can_never_be_checked() throws Exception {
+    fill(40);
+    var stuck = storedBytes().get(5);
+    var counting = cluster.listener;
+    cluster.listener =
+        (query, asked, key) -> {
+          if (query.equals("read") && key.equals(stuck)) {
+            throw new IOException("timed out");
+          }
+          counting.onCall(query, asked, key);
+        };
+    var looked = new CopyOnWriteArrayList<Integer>();
+    var scrub = scrub(ScrubProgress.first(id, now), 0, Optional.of(inspector(looked, 4)));
+
+    runUntil(scrub, () -> scrub.progress().isDone());
+
+    assertThat(Set.copyOf(read)).hasSize(storedBytes().size() - 1);
+    assertThat(found).as("handed to repair").containsExactly(StripeLoss.of(stuck, now));
+    assertThat(looked).containsExactly(0, 7);
+  }
+
+  @Test
   void all_damage_is_found_in_one_pass() throws Exception {
     fill(200);
     Set<ShardKey> damaged = new HashSet<>();
@@ -337,6 +359,10 @@ class DiskScrubTest {
   }
 
   private static DiskInspector inspector(List<Integer> looked) {
+    return inspector(looked, -1);
+  }
+
+  private static DiskInspector inspector(List<Integer> looked, int failing) {
     return new DiskInspector() {
       @Override
       public List<Integer> containers() {
@@ -344,7 +370,10 @@ class DiskScrubTest {
       }
 
       @Override
-      public Inspection inspectContainer(int number) {
+      public Inspection inspectContainer(int number) throws IOException {
+        if (number == failing) {
+          throw new IOException("timed out");
+        }
         looked.add(number);
         return new Inspection(100, 2, 1);
       }

@@ -34,7 +34,7 @@ public final class Damage {
 
   /** Returns a failure that shows damage, and throws any other. */
   public static <E extends Exception> E orRethrow(E failure) throws IOException {
-    if (Shortage.of(failure).isPresent()) {
+    if (IoError.of(failure) == IoError.SHORTAGE) {
       throw failure instanceof IOException checked ? checked : new IOException(failure);
     }
     return failure;

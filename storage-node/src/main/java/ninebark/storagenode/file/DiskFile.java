@@ -24,6 +24,15 @@ public interface DiskFile extends Closeable {
   int read(ByteBuffer into, long position) throws IOException;
 
   /**
+   * Reads like {@link #read}, but from the drive even if the page cache has the bytes. It fails
+   * only for a bad sector in the pages of this range, whereas Linux fills its cache in larger
+   * units.
+   */
+  default int readFromDrive(ByteBuffer into, long position) throws IOException {
+    return read(into, position);
+  }
+
+  /**
    * Reads bytes that are in the page cache, without waiting for the disk. Returns false if some are
    * not.
    *

@@ -45,11 +45,6 @@ final class OpenFiles {
     T apply(FileChannel channel) throws IOException;
   }
 
-  /** Returns true if a file could not be opened because its file system is read-only. */
-  static boolean showsReadOnly(IOException refusal) {
-    return refusal instanceof FileSystemException named && READ_ONLY.equals(named.getReason());
-  }
-
   /** Opens an existing file. The caller uses it until {@link OpenFile#release}. */
   OpenFile open(Path path) throws IOException {
     var file = new OpenFile(path);
@@ -134,7 +129,7 @@ final class OpenFiles {
             Optional.of(FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE));
         isReadOnly = false;
       } catch (IOException refused) {
-        if (!showsReadOnly(refused)) {
+        if (IoError.of(refused) != IoError.READ_ONLY) {
           throw refused;
         }
         channel = Optional.of(FileChannel.open(path, StandardOpenOption.READ));

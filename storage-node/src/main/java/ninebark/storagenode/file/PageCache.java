@@ -1,6 +1,7 @@
 package ninebark.storagenode.file;
 
 import java.nio.file.OpenOption;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /** Control over the kernel's page cache. */
@@ -16,6 +17,18 @@ public final class PageCache {
    */
   public static Optional<OpenOption> bypass() {
     return BYPASS;
+  }
+
+  /** Drops a file from the page cache, so that the next read asks the drive. Linux only. */
+  public static void evict(Path file) {
+    CachedFile.open(file)
+        .ifPresent(
+            cached -> {
+              try (cached) {
+                // The length 0 means the whole file.
+                cached.evict(0, 0);
+              }
+            });
   }
 
   /** Found by name at run time, because the option belongs to the JDK and not to the Java API. */

@@ -1,6 +1,7 @@
 package ninebark.storagenode.file;
 
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -24,6 +25,9 @@ import org.slf4j.LoggerFactory;
  */
 final class RealDiskFile implements DiskFile {
   private static final Logger LOG = LoggerFactory.getLogger(RealDiskFile.class);
+
+  /** The most bytes of one direct read. */
+  private static final int DIRECT_READ_BYTES = 1 << 20;
 
   private final Path path;
   private final OpenFiles.OpenFile file;
@@ -54,6 +58,50 @@ final class RealDiskFile implements DiskFile {
           }
           return read(channel, into, position);
         });
+  }
+
+  @Override
+  public int readFromDrive(ByteBuffer into, long position) throws IOException {
+    if (PageCache.bypass().isPresent()) {
+      try {
+        int bytes = file.use(_ -> readDirect(into.duplicate(), position));
+        into.position(into.position() + bytes);
+        return bytes;
+      } catch (IOException | UnsupportedOperationException refusal) {
+        if (refusal instanceof IOException failure && IoError.of(failure) == IoError.DEVICE) {
+          throw failure;
+        }
+        LOG.trace("{}: read through the page cache: {}", path, refusal.getMessage());
+      }
+    }
+    evict(position / PAGE_BYTES * PAGE_BYTES, endOfPage(position + into.remaining()));
+    return read(into, position);
+  }
+
+  private static long endOfPage(long offset) {
+    return Math.ceilDiv(offset, PAGE_BYTES) * PAGE_BYTES;
+  }
+
+  /** Direct I/O reads only whole pages into aligned memory, so the bytes are copied from there. */
+  private int readDirect(ByteBuffer into, long position) throws IOException {
+    long end = position + into.remaining();
+    long first = position / PAGE_BYTES * PAGE_BYTES;
+    try (var channel =
+            FileChannel.open(path, StandardOpenOption.READ, PageCache.bypass().orElseThrow());
+        var arena = Arena.ofConfined()) {
+      long stepBytes = Math.min(DIRECT_READ_BYTES, endOfPage(end) - first);
+      var pages = arena.allocate(stepBytes, PAGE_BYTES).asByteBuffer();
+      long done = position;
+      for (long at = first; done < end && done >= at; at += stepBytes) {
+        pages.clear().limit((int) Math.min(stepBytes, endOfPage(end) - at));
+        long until = Math.min(end, at + channel.read(pages, at));
+        if (until > done) {
+          into.put(pages.limit((int) (until - at)).position((int) (done - at)));
+          done = until;
+        }
+      }
+      return (int) (done - position);
+    }
   }
 
   @Override

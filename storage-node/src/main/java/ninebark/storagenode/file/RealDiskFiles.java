@@ -165,7 +165,7 @@ public final class RealDiskFiles implements DiskFiles {
       isLockedReadOnly = false;
       return FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     } catch (IOException refused) {
-      if (!OpenFiles.showsReadOnly(refused) || !Files.exists(path)) {
+      if (IoError.of(refused) != IoError.READ_ONLY || !Files.exists(path)) {
         throw refused;
       }
       isLockedReadOnly = true;

@@ -40,7 +40,7 @@ public final class StalledDevices {
   /** A device that has responded is not probed again for this long. */
   private static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
 
-  private static final String PROBE_FILE = "probe";
+  static final String PROBE_FILE = "probe";
   private static final int PROBE_BYTES = 4096;
 
   private static final Map<Path, Probe> PROBES = new ConcurrentHashMap<>();

@@ -98,7 +98,7 @@ final class Compaction {
   private List<ShardStore.RequestMaker> readStep(Arena arena) {
     var copies = new ArrayList<ShardStore.RequestMaker>();
     try {
-      var file = log.file(number);
+      var file = log.file(number).map(found -> log.salvaged(found, number));
       if (file.isEmpty()) {
         remaining.clear();
       } else if (remaining.isEmpty()) {

@@ -11,6 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import ninebark.storagenode.DiskInspector.Inspection;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.file.DiskFile;
+import ninebark.storagenode.shard.ContainerScan.Gap;
+import ninebark.storagenode.shard.ErrorHistory.Kind;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * <p>A damaged container header is written again, since its content is known. A region without a
  * readable record header and without a live shard is replaced by a filler. If the region held a
  * tombstone, the erased shard could reappear only after the loss of the whole index. It would then
- * be an orphan, which garbage collection erases.
+ * be an orphan, which garbage collection erases. A page that the drive cannot read is first
+ * overwritten with zeros, once repair has moved its live shards elsewhere.
  *
  * <p>Threads: any; the disk's writer makes the changes.
  */
@@ -30,7 +33,8 @@ record ContainerInspection(
     ContainerLog log,
     DiskWriter writer,
     Reclaimer reclaimer,
-    DiskMetrics metrics) {
+    DiskMetrics metrics,
+    ErrorCounter errors) {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerInspection.class);
 
   /** The number of index rows read in one step. */
@@ -53,16 +57,26 @@ record ContainerInspection(
     if (file.isEmpty()) {
       return Inspection.NOTHING;
     }
-    var found = inspectHeader(number);
-    var headerBytes = new AtomicLong();
-    if (!gaps(file.get(), number, header -> headerBytes.addAndGet(header.headerBytes()))
-        .isEmpty()) {
-      found = found.plus(inspectGaps(file.get(), number));
-    }
-    return found.plus(new Inspection(headerBytes.get(), 0, 0));
+    // The page cache would hide damage on the drive.
+    file.get().evict(0, file.get().length() + DiskFile.PAGE_BYTES);
+    var salvaged = log.salvaged(file.get(), number);
+    var header = checkHeader(salvaged, number);
+    var headerBytes = new AtomicLong(ContainerFormat.HEADER_BYTES);
+    var gaps = gaps(salvaged, number, record -> headerBytes.addAndGet(record.headerBytes()));
+    var found = new Inspection(headerBytes.get(), 0, 0);
+    return header instanceof ContainerFormat.HeaderCheck.Own && gaps.isEmpty()
+        ? found
+        : found.plus(repair(file.get(), number));
   }
 
-  private List<ContainerScan.Gap> gaps(DiskFile file, int number, ContainerScan.Visitor visitor)
+  private ContainerFormat.HeaderCheck checkHeader(SalvagedFile file, int number)
+      throws IOException {
+    var header = ByteBuffer.allocate(ContainerFormat.HEADER_BYTES);
+    file.read(header, 0);
+    return log.checkHeader(number, header.flip());
+  }
+
+  private List<Gap> gaps(SalvagedFile file, int number, ContainerScan.Visitor visitor)
       throws IOException {
     // Records written later are left to the next inspection.
     long end = log.containers().endOffset(number);
@@ -70,14 +84,37 @@ record ContainerInspection(
   }
 
   /** Looks again while no record changes, because the first walk may have run into a new hole. */
-  private Inspection inspectGaps(DiskFile file, int number) throws IOException {
+  private Inspection repair(DiskFile container, int number) throws IOException {
     reclaimer.lock.lock();
     try {
-      var found = Inspection.NOTHING;
+      var file = log.salvaged(container, number);
+      var header = checkHeader(file, number);
+      long end = log.containers().endOffset(number);
       var gaps = gaps(file, number, _ -> {});
-      var live = gaps.isEmpty() ? List.<Long>of() : livePositions(number);
+      var badPages = file.unreadablePages();
+      var live = gaps.isEmpty() && badPages.isEmpty() ? List.<Gap>of() : liveRecords(number);
+      // Those in a page of a live shard stay, because a later attempt might still read them.
+      var rewritten =
+          badPages.stream().filter(page -> page < end && !overlaps(live, pageAt(page))).toList();
+      if (!rewritten.isEmpty()) {
+        writer.run(() -> log.rewritePages(number, rewritten));
+      }
+      var stillBad =
+          badPages.stream()
+              .filter(page -> !rewritten.contains(page))
+              .map(ContainerInspection::pageAt)
+              .toList();
+      var found = repairHeader(number, header, !overlaps(stillBad, pageAt(0)));
       for (var gap : gaps) {
-        found = found.plus(inspectGap(number, gap, live));
+        var filler = new Gap(gap.from(), gap.from() + Fillers.MIN_RUN_BYTES);
+        found =
+            found.plus(repairGap(number, gap, overlaps(live, gap), !overlaps(stillBad, filler)));
+        if (badPages.subSet(SalvagedFile.pageOf(gap.from()), gap.to()).isEmpty()) {
+          errors.noteDamage(Kind.CHECKSUM, new LogPosition(number, gap.from()));
+        }
+      }
+      if (!(header instanceof ContainerFormat.HeaderCheck.Own) && !badPages.contains(0L)) {
+        errors.noteDamage(Kind.CHECKSUM, new LogPosition(number, 0));
       }
       return found;
     } finally {
@@ -85,32 +122,34 @@ record ContainerInspection(
     }
   }
 
-  private Inspection inspectHeader(int number) throws IOException {
-    var header = ByteBuffer.allocate(ContainerFormat.HEADER_BYTES);
-    var file = log.file(number);
-    if (file.isEmpty()) {
-      return Inspection.NOTHING;
-    }
-    file.get().read(header, 0);
-    var decision = log.checkHeader(number, header.flip());
-    int bytes = ContainerFormat.HEADER_BYTES;
-    return switch (decision) {
-      case ContainerFormat.HeaderCheck.Own() -> new Inspection(bytes, 0, 0);
+  private static Gap pageAt(long offset) {
+    return new Gap(offset, offset + DiskFile.PAGE_BYTES);
+  }
+
+  private static boolean overlaps(List<Gap> regions, Gap other) {
+    return regions.stream().anyMatch(one -> one.from() < other.to() && other.from() < one.to());
+  }
+
+  private Inspection repairHeader(
+      int number, ContainerFormat.HeaderCheck header, boolean isWritable) throws IOException {
+    return switch (header) {
+      case ContainerFormat.HeaderCheck.Own() -> Inspection.NOTHING;
       case ContainerFormat.HeaderCheck.Foreign(var owner) -> {
         reportDamage(number, "has the header of " + owner + "; its records are used");
-        yield new Inspection(bytes, 1, 0);
+        yield new Inspection(0, 1, 0);
       }
       case ContainerFormat.HeaderCheck.Damaged(), ContainerFormat.HeaderCheck.Blank() -> {
-        reportDamage(number, "has a damaged header, which is written again");
-        writer.run(() -> log.writeHeader(number));
-        yield new Inspection(bytes, 1, 1);
+        reportDamage(number, "has a damaged header; its records are used");
+        if (isWritable) {
+          writer.run(() -> log.writeHeader(number));
+        }
+        yield new Inspection(0, 1, isWritable ? 1 : 0);
       }
     };
   }
 
-  private Inspection inspectGap(int number, ContainerScan.Gap gap, List<Long> live)
+  private Inspection repairGap(int number, Gap gap, boolean holdsLive, boolean isWritable)
       throws IOException {
-    boolean holdsLive = live.stream().anyMatch(at -> at >= gap.from() && at < gap.to());
     reportDamage(
         number,
         "cannot be read from "
@@ -119,6 +158,7 @@ record ContainerInspection(
             + gap.to()
             + (holdsLive ? "; live shards are affected" : "; no live shard is affected"));
     if (holdsLive
+        || !isWritable
         || gap.bytes() < RecordFormat.FILLER_HEADER_BYTES
         || gap.bytes() > Integer.MAX_VALUE) {
       return new Inspection(gap.bytes(), 1, 0);
@@ -128,20 +168,21 @@ record ContainerInspection(
     return new Inspection(gap.bytes(), 1, 1);
   }
 
-  /** Returns the offsets of the live shards in a container. */
-  private List<Long> livePositions(int number) throws IOException {
-    List<Long> positions = new ArrayList<>();
+  /** Returns the regions of the live shards in a container. */
+  private List<Gap> liveRecords(int number) throws IOException {
+    List<Gap> regions = new ArrayList<>();
     Optional<ShardKey> after = Optional.empty();
     while (true) {
       var page = index.list(after, PAGE_ROWS);
       for (var entry : page) {
         var position = entry.location().position();
         if (position.container() == number) {
-          positions.add(position.offset());
+          regions.add(
+              new Gap(position.offset(), position.offset() + entry.location().recordBytes()));
         }
       }
       if (page.size() < PAGE_ROWS) {
-        return positions;
+        return regions;
       }
       after = Optional.of(page.getLast().key());
     }

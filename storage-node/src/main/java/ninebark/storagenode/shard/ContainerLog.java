@@ -3,6 +3,7 @@ package ninebark.storagenode.shard;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,7 @@ import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
 import ninebark.storagenode.file.HugePages;
+import ninebark.storagenode.file.IoError;
 import ninebark.storagenode.file.LocalDigits;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.file.Shortage;
@@ -174,6 +176,32 @@ final class ContainerLog {
     return containers.file(number);
   }
 
+  /** Returns a view of a container in which bad sectors read as zeros. Any thread. */
+  SalvagedFile salvaged(DiskFile file, int number) {
+    return new SalvagedFile(file, number, device);
+  }
+
+  /**
+   * Overwrites unreadable pages that hold nothing needed with zeros, which makes the drive replace
+   * their sectors. No shorter write would succeed, because Linux would have to read the rest of the
+   * page. Writer only.
+   */
+  void rewritePages(int number, List<Long> pages) throws IOException {
+    flushIndexUpTo(new LogPosition(number, containers.endOffset(number)));
+    // The last page of the open container also belongs to its next record.
+    rollIfOpen(number);
+    fillCount.incrementAndGet();
+    var file = file(number).orElseThrow(ClosedChannelException::new);
+    try (var _ = files.reserve().lendIfShort()) {
+      long length = file.length();
+      for (long page : pages) {
+        file.write(List.of(ByteBuffer.allocate(DiskFile.PAGE_BYTES)), page);
+      }
+      file.truncate(length);
+      file.force();
+    }
+  }
+
   ContainerFormat.HeaderCheck checkHeader(int number, ByteBuffer header) throws IOException {
     return ContainerFormat.decode(header, identity.cluster(), identity.disk(), number);
   }
@@ -214,9 +242,11 @@ final class ContainerLog {
    * Opens the existing containers and replays missing records into the index. Called once, before
    * any other method.
    *
+   * @param beforeLoss runs before the index passes over a damaged region, which may have held
+   *     shards
    * @throws ReplayProgress.Stopped if the replay was stopped; the log must then be closed
    */
-  void recover(ReplayProgress progress) throws IOException {
+  void recover(ReplayProgress progress, WriteRequest.Action beforeLoss) throws IOException {
     LogPosition indexedUpTo;
     try {
       indexedUpTo = index.indexedUpTo();
@@ -244,7 +274,7 @@ final class ContainerLog {
         index.flush();
         throw new ReplayProgress.Stopped(percent);
       }
-      recover(number, indexedUpTo, leftCount == 1);
+      recover(number, indexedUpTo, leftCount == 1, beforeLoss);
     }
     for (int number : containers.withoutFile()) {
       recoverMissing(number);
@@ -281,7 +311,9 @@ final class ContainerLog {
     }
   }
 
-  private void recover(int number, LogPosition position, boolean last) throws IOException {
+  private void recover(
+      int number, LogPosition position, boolean last, WriteRequest.Action beforeLoss)
+      throws IOException {
     boolean isIndexed = containers.contains(number);
     if (number < position.container()) {
       // Not read, because a disk has tens of thousands of containers. Reads and scrubs find damage.
@@ -298,7 +330,7 @@ final class ContainerLog {
     var name = ContainerFormat.fileName(number);
     var file = files.open(name);
     var header = ByteBuffer.allocate(ContainerFormat.HEADER_BYTES);
-    file.read(header, 0);
+    salvaged(file, number).read(header, 0);
     boolean usable =
         switch (ContainerFormat.decode(
             header.flip(), identity.cluster(), identity.disk(), number)) {
@@ -326,7 +358,10 @@ final class ContainerLog {
     }
     long from = number == position.container() ? position.offset() : ContainerFormat.HEADER_BYTES;
     long acknowledged = isIndexed ? containers.endOffset(number) : from;
-    var scan = ContainerScan.scan(file, number, from, acknowledged, !last);
+    var scan = ContainerScan.scan(salvaged(file, number), number, from, acknowledged, !last);
+    if (scan.damage().stream().anyMatch(gap -> gap.to() > from)) {
+      beforeLoss.run();
+    }
     replay(number, scan);
     for (var gap : scan.damage()) {
       reportDamage(
@@ -757,6 +792,9 @@ final class ContainerLog {
     files.reserve().note(failure);
     metrics.failedSyncs.increment();
     fault = Optional.of(DeviceMonitor.fault(failure));
+    if (IoError.of(failure) == IoError.DEVICE) {
+      device.errors().noteFailure(ErrorHistory.Kind.WRITE);
+    }
     LOG.error(
         "{}: write or sync failed; container {} is sealed and the disk is suspect",
         files.description(),

@@ -15,7 +15,8 @@ import ninebark.storagenode.file.DiskFile;
  * <p>An unreadable record is either damaged or <em>torn</em>: part of the last commit, which was
  * never acknowledged. Each record header states the offset up to which the container had been
  * synced before. Everything below the highest of these offsets was acknowledged, so an unreadable
- * record there is damaged and kept. An unreadable record above it is torn.
+ * record there is damaged and kept. An unreadable record above it is torn, unless the drive has a
+ * bad sector there.
  *
  * @param records intact headers in order; the bodies were checked only where records may be torn
  * @param damage acknowledged regions without a readable record
@@ -48,7 +49,8 @@ record ContainerScan(
    * @param sealed true if a later container exists. All of this container was then synced, unless a
    *     sync failed, so unreadable records are damaged
    */
-  static ContainerScan scan(DiskFile file, int number, long from, long acknowledged, boolean sealed)
+  static ContainerScan scan(
+      SalvagedFile file, int number, long from, long acknowledged, boolean sealed)
       throws IOException {
     long length = file.length();
     List<RecordFormat.Header> records = new ArrayList<>();
@@ -70,7 +72,7 @@ record ContainerScan(
    * Passes the headers between two offsets to a visitor, and returns the regions without a readable
    * record. Reads no bodies, and so no holes.
    */
-  static List<Gap> walk(DiskFile file, int number, long from, long to, Visitor visitor)
+  static List<Gap> walk(SalvagedFile file, int number, long from, long to, Visitor visitor)
       throws IOException {
     List<Gap> gaps = new ArrayList<>();
     for (long at = from; at < to; ) {
@@ -95,7 +97,7 @@ record ContainerScan(
   }
 
   private static ContainerScan classify(
-      DiskFile file,
+      SalvagedFile file,
       long from,
       List<RecordFormat.Header> records,
       List<Gap> gaps,
@@ -115,10 +117,13 @@ record ContainerScan(
         unreadable.add(header.region());
       }
     }
+    long tail = Math.max(0, lastNonZero(file, end, length) - end);
+    // A bad sector may hide the header that proves a commit to be acknowledged.
+    var badPages = file.unreadablePages();
     List<Gap> damage = new ArrayList<>();
     List<Gap> torn = new ArrayList<>();
     for (var gap : unreadable) {
-      if (sealed || gap.from < durable) {
+      if (sealed || !badPages.isEmpty() || gap.from < durable) {
         damage.add(gap);
       } else if (gap.from < end) {
         torn.add(gap);
@@ -131,7 +136,9 @@ record ContainerScan(
     if (lastEnd < durable) {
       damage.add(new Gap(lastEnd, durable));
     }
-    long tail = Math.max(0, lastNonZero(file, end, length) - end);
+    if (!badPages.isEmpty() && end < length && badPages.last() + DiskFile.PAGE_BYTES > end) {
+      damage.add(new Gap(end, length));
+    }
     return new ContainerScan(intact, damage, torn, end, tail);
   }
 
@@ -154,7 +161,7 @@ record ContainerScan(
   }
 
   /** Returns the record header at a position, empty if there is no intact one for this position. */
-  static Optional<RecordFormat.Header> readHeader(DiskFile file, LogPosition position)
+  static Optional<RecordFormat.Header> readHeader(SalvagedFile file, LogPosition position)
       throws IOException {
     var firstBytes = ByteBuffer.allocate(HEADER_GUESS_BYTES);
     file.read(firstBytes, position.offset());
@@ -167,7 +174,7 @@ record ContainerScan(
   }
 
   private static Optional<RecordFormat.Header> readHeader(
-      DiskFile file, LogPosition position, int headerBytes, ByteBuffer firstBytes)
+      SalvagedFile file, LogPosition position, int headerBytes, ByteBuffer firstBytes)
       throws IOException {
     var header = firstBytes;
     if (headerBytes > firstBytes.limit()) {
@@ -182,7 +189,7 @@ record ContainerScan(
         header.slice(0, headerBytes), position, ContainerFormat.fileName(position.container()));
   }
 
-  static boolean isBodyIntact(DiskFile file, RecordFormat.Header header) throws IOException {
+  static boolean isBodyIntact(SalvagedFile file, RecordFormat.Header header) throws IOException {
     if (!(header.record() instanceof ContainerRecord.Shard shard)) {
       return true;
     }
@@ -201,7 +208,7 @@ record ContainerScan(
   }
 
   /** Returns the offset of the first intact header at or after an offset. */
-  private static OptionalLong nextHeader(DiskFile file, int number, long from, long length)
+  private static OptionalLong nextHeader(SalvagedFile file, int number, long from, long length)
       throws IOException {
     var window = ByteBuffer.allocate(SEARCH_BYTES);
     for (long at = from; at < length; at += SEARCH_BYTES) {
@@ -223,7 +230,7 @@ record ContainerScan(
     return OptionalLong.empty();
   }
 
-  private static long lastNonZero(DiskFile file, long from, long length) throws IOException {
+  private static long lastNonZero(SalvagedFile file, long from, long length) throws IOException {
     var window = ByteBuffer.allocate(SEARCH_BYTES);
     long last = from;
     for (long at = from; at < length; at += SEARCH_BYTES) {

@@ -10,7 +10,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.shard.ContainerScan.Gap;
 
 /**
@@ -25,7 +24,7 @@ import ninebark.storagenode.shard.ContainerScan.Gap;
  */
 final class DeadRecords {
   private final ShardIndex index;
-  private final DiskFile file;
+  private final SalvagedFile file;
   private final int number;
   private final TreeMap<Long, Gap> shards = new TreeMap<>();
   private final Set<Gap> fillers = new HashSet<>();
@@ -33,7 +32,7 @@ final class DeadRecords {
   private long liveBytes;
   private long unreadableBytes;
 
-  DeadRecords(ShardIndex index, DiskFile file, int number) {
+  DeadRecords(ShardIndex index, SalvagedFile file, int number) {
     this.index = index;
     this.file = file;
     this.number = number;

@@ -1,24 +1,23 @@
 package ninebark.storagenode.shard;
 
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import ninebark.storagenode.DiskFault;
-import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.BadSectorException;
+import ninebark.storagenode.file.Damage;
+import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
-import ninebark.storagenode.file.Shortage;
+import ninebark.storagenode.file.IoError;
 
 /**
  * Monitors the device of one disk: whether its folder is still the same, whether it accepts writes,
- * and how long writes take.
+ * how long writes take, and what its failed reads mean.
  *
  * <p>Threads: the disk's writer reports its work and writes probes; any thread reads.
  */
@@ -48,13 +47,19 @@ final class DeviceMonitor {
   private final DiskFiles files;
   private final Duration spinUpTime;
   private final LongSupplier nanos;
-  private final Object identity;
+  private final ErrorCounter errors;
+  private final AtomicLong stallCount = new AtomicLong();
   private final Object containers;
 
   /** The durations of the last writes. Writer only. */
   private final long[] recentWrites = new long[RECENT_WRITE_COUNT];
 
   private int writeCount;
+  private volatile Object identity;
+
+  /** True from a failed read until the next probe. */
+  private volatile boolean hasUnexplainedError;
+
   private volatile long fastestRecentWriteNanos;
   private volatile long lastWriteNanos;
   private volatile long lastWriteEnd;
@@ -65,8 +70,10 @@ final class DeviceMonitor {
    * @param spinUpTime positive if the drive may sleep; it then gets no probes while it is idle
    * @param nanos a clock like {@link System#nanoTime}
    */
-  DeviceMonitor(DiskFiles files, Duration spinUpTime, LongSupplier nanos) throws IOException {
+  DeviceMonitor(DiskFiles files, Duration spinUpTime, LongSupplier nanos, ErrorCounter errors)
+      throws IOException {
     this.files = files;
+    this.errors = errors;
     this.spinUpTime = spinUpTime;
     this.nanos = nanos;
     identity = files.inode(IdentityFormat.FILE);
@@ -76,24 +83,82 @@ final class DeviceMonitor {
 
   /** Returns the fault that caused a failed request. */
   static DiskFault fault(Throwable failure) {
-    if (Shortage.of(failure).isPresent()) {
-      return DiskFault.SHORTAGE;
+    return switch (IoError.of(failure)) {
+      case SHORTAGE -> DiskFault.SHORTAGE;
+      case MISSING -> DiskFault.MISSING;
+      case EXISTS -> DiskFault.OCCUPIED;
+      case DENIED -> DiskFault.UNREADABLE;
+      case READ_ONLY -> DiskFault.READ_ONLY;
+      case DEVICE, OTHER -> DiskFault.IO_ERROR;
+    };
+  }
+
+  ErrorCounter errors() {
+    return errors;
+  }
+
+  /**
+   * Reads like {@link DiskFile#read}, and leaves {@code into} unchanged after a failure.
+   *
+   * @throws BadSectorException if the drive works but cannot read these bytes. The caller counts
+   *     that, because it knows the place
+   */
+  void read(DiskFile file, ByteBuffer into, long position) throws IOException {
+    read(file, into, position, () -> file.read(into.duplicate(), position));
+  }
+
+  /** Reads like {@link #read(DiskFile, ByteBuffer, long)}, but not from the page cache. */
+  void readFromDrive(DiskFile file, ByteBuffer into, long position) throws IOException {
+    read(file, into, position, () -> file.readFromDrive(into.duplicate(), position));
+  }
+
+  private void read(DiskFile file, ByteBuffer into, long position, Damage.Reading<Integer> first)
+      throws IOException {
+    int bytes;
+    try {
+      bytes = first.read();
+    } catch (IOException failure) {
+      bytes =
+          IoError.confirm(
+              failure, this::probeAfterError, () -> file.readFromDrive(into.duplicate(), position));
     }
-    for (var cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof NoSuchFileException || cause instanceof FileNotFoundException) {
-        return DiskFault.MISSING;
+    into.position(into.position() + bytes);
+  }
+
+  /**
+   * Shows whether the drive works after a read has failed. If it does not, a probe of the writer
+   * becomes due, whose failure takes the disk out of use. Any thread.
+   */
+  void probeAfterError() throws IOException {
+    try {
+      writeOrReadProbe();
+    } catch (IOException failure) {
+      hasUnexplainedError = true;
+      if (IoError.of(failure) == IoError.DEVICE) {
+        errors.noteFailure(ErrorHistory.Kind.READ);
       }
-      if (cause instanceof FileAlreadyExistsException) {
-        return DiskFault.OCCUPIED;
+      throw failure;
+    }
+  }
+
+  /** A file system that is full or read-only refuses a write without asking its drive. */
+  private void writeOrReadProbe() throws IOException {
+    try {
+      writeProbe();
+    } catch (IOException failure) {
+      var error = IoError.of(failure);
+      if (error != IoError.READ_ONLY && error != IoError.SHORTAGE) {
+        throw failure;
       }
-      if (cause instanceof AccessDeniedException) {
-        return DiskFault.UNREADABLE;
-      }
-      if (Failures.describe(cause).toLowerCase(Locale.ROOT).contains("read-only file system")) {
-        return DiskFault.READ_ONLY;
+      try (var file = files.open(IdentityFormat.FILE)) {
+        var _ = file.readFromDrive(ByteBuffer.allocate(PROBE_BYTES), 0);
       }
     }
-    return DiskFault.IO_ERROR;
+  }
+
+  /** Notes that the store itself has replaced the file with the identity. */
+  void noteNewIdentity() throws IOException {
+    identity = files.inode(IdentityFormat.FILE);
   }
 
   /**
@@ -113,6 +178,7 @@ final class DeviceMonitor {
 
   /** Called when the writer begins a step of its work. */
   void stepBegan() {
+    noteStall();
     long now = nanos.getAsLong();
     boolean mayBeAsleep = now - lastWriteEnd >= AWAKE_TIME.toNanos();
     busySince = Optional.of(now + (mayBeAsleep ? spinUpTime.toNanos() : 0));
@@ -120,7 +186,19 @@ final class DeviceMonitor {
 
   /** Called when the writer waits for work. */
   void idle() {
+    noteStall();
     busySince = Optional.empty();
+  }
+
+  private void noteStall() {
+    if (busyTime().compareTo(OFFLINE_AFTER) >= 0) {
+      stallCount.incrementAndGet();
+    }
+  }
+
+  /** Returns the number of steps that have ended only after the device counted as offline. */
+  long stallCount() {
+    return stallCount.get();
   }
 
   /** Called when the writer has synced its writes. */
@@ -151,8 +229,20 @@ final class DeviceMonitor {
     return spinUpTime.isPositive();
   }
 
-  /** Returns true if the device has been idle for so long that it needs a probe. */
+  /** Returns the time since the device has last completed a synced write, or since the opening. */
+  Duration sinceLastWrite() {
+    return Duration.ofNanos(nanos.getAsLong() - lastWriteEnd);
+  }
+
+  boolean hasUnexplainedError() {
+    return hasUnexplainedError;
+  }
+
+  /** Returns true if the device needs a probe, because of an error or because it has been idle. */
   boolean isProbeDue() {
+    if (hasUnexplainedError) {
+      return true;
+    }
     long idleNanos = nanos.getAsLong() - lastWriteEnd;
     return lastWriteNanos >= SLOW_WRITE.toNanos()
         ? idleNanos >= SLOW_PROBE_INTERVAL.toNanos()
@@ -162,10 +252,20 @@ final class DeviceMonitor {
   /** Writes and syncs a block of test data. Writer only. */
   void probe() throws IOException {
     long start = nanos.getAsLong();
+    hasUnexplainedError = false;
+    writeProbe();
+    wroteFor(nanos.getAsLong() - start);
+  }
+
+  /** Synchronized, because two threads must not both create the file. */
+  private synchronized void writeProbe() throws IOException {
+    // The write would otherwise test the file system below a drive that has been unmounted.
+    if (!files.inode(IdentityFormat.FILE).equals(identity)) {
+      throw new NoSuchFileException(files.description(), null, "the disk is no longer there");
+    }
     try (var file = files.exists(PROBE_FILE) ? files.open(PROBE_FILE) : files.create(PROBE_FILE)) {
       file.write(List.of(ByteBuffer.allocate(PROBE_BYTES)), 0);
       file.force();
     }
-    wroteFor(nanos.getAsLong() - start);
   }
 }

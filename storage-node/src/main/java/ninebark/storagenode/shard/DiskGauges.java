@@ -10,8 +10,9 @@ import java.util.function.ToLongFunction;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.DriveErrors;
 
-/** The space of one disk as metrics. */
+/** The space and the errors of one disk as metrics. */
 final class DiskGauges implements AutoCloseable {
   private final MeterRegistry registry;
   private final String[] tags;
@@ -32,6 +33,23 @@ final class DiskGauges implements AutoCloseable {
         "ninebark.disk.garbage.bytes",
         "Deleted data whose space is not free yet",
         DiskStatus::reclaimableBytes);
+    addErrors("read", DriveErrors::readCount);
+    addErrors("write", DriveErrors::writeCount);
+    addErrors("checksum", DriveErrors::checksumCount);
+    addErrors("outage", DriveErrors::outageCount);
+  }
+
+  private void addErrors(String kind, ToLongFunction<DriveErrors> count) {
+    meters.add(
+        Gauge.builder(
+                "ninebark.disk.errors",
+                status,
+                of -> (double) count.applyAsLong(of.get().errors().orElse(DriveErrors.NONE)))
+            .description("Errors of the drive since they were cleared, by kind")
+            .tags(tags)
+            .tag("kind", kind)
+            .strongReference(true)
+            .register(registry));
   }
 
   /** Adds a size. It is NaN while the disk is offline, so that forecasts do not see a full disk. */

@@ -6,8 +6,10 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.NoSuchFileException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import ninebark.storagenode.BlockChecksums;
 import ninebark.storagenode.CachedShard;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.ShardDamagedException;
@@ -32,8 +35,11 @@ import ninebark.storagenode.ShardMissingException;
 import ninebark.storagenode.ShardRange;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.BadSectorException;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.DiskFile;
+import ninebark.storagenode.shard.ErrorHistory.Kind;
 import ninebark.storagenode.trace.StepKind;
 import ninebark.storagenode.trace.Trace;
 
@@ -42,6 +48,9 @@ import ninebark.storagenode.trace.Trace;
  *
  * <p>Reads run on a few threads of the disk. A virtual thread that reads a file occupies one of the
  * process' few carrier threads, so a stalled disk would block them all.
+ *
+ * <p>A shard with a bad sector is damaged, just like one with a wrong checksum. Only the failure of
+ * the whole drive leaves the state of a shard unknown.
  *
  * <p>A shard may be erased or replaced during a read, and its record may then become a hole. So a
  * failed check is damage only if the index still points to the record, and a read without checks
@@ -60,13 +69,26 @@ final class DiskReader {
   /** Shorter checked reads are left to Linux, which also reads ahead into neighbouring shards. */
   private static final int LONG_READ_BYTES = 512 << 10;
 
+  /** A read that fails only after this time is not repeated for {@link #BAD_SHARD_TIME}. */
+  private static final Duration SLOW_FAILURE = Duration.ofSeconds(1);
+
+  private static final Duration BAD_SHARD_TIME = Duration.ofMinutes(10);
+  private static final int MAX_BAD_SHARDS = 1024;
+
   private final DiskIdentity identity;
   private final ShardIndex index;
   private final ContainerLog log;
   private final DiskMetrics metrics;
+  private final DeviceMonitor device;
   private final ThreadPoolExecutor readers;
   private final Semaphore waiting;
   private final CacheWindow window = new CacheWindow();
+
+  /**
+   * The records that the drive took long to give up on, the oldest first. A hard disk can retry a
+   * sector for longer than any timeout, and serves nothing else meanwhile. Guarded by itself.
+   */
+  private final LinkedHashMap<LogPosition, Deadline> badShards = new LinkedHashMap<>();
 
   /** One block, for checking a range that covers only a part of it. */
   private final ThreadLocal<ByteBuffer> block =
@@ -77,8 +99,10 @@ final class DiskReader {
       ShardStoreConfig config,
       ShardIndex index,
       ContainerLog log,
-      DiskMetrics metrics) {
+      DiskMetrics metrics,
+      DeviceMonitor device) {
     this.identity = identity;
+    this.device = device;
     this.index = index;
     this.log = log;
     this.metrics = metrics;
@@ -97,6 +121,24 @@ final class DiskReader {
   }
 
   void read(ShardKey key, int offset, MemorySegment into) throws IOException {
+    read(key, offset, into, false);
+  }
+
+  void readFromDrive(ShardKey key, int offset, MemorySegment into) throws IOException {
+    read(key, offset, into, true);
+  }
+
+  /** Fills a buffer from an offset of a container, or as far as the container reaches. */
+  private interface Source {
+    void read(ByteBuffer into, long position) throws IOException;
+  }
+
+  private Source cachedSource(DiskFile file) {
+    return (into, position) -> device.read(file, into, position);
+  }
+
+  private void read(ShardKey key, int offset, MemorySegment into, boolean isFromDrive)
+      throws IOException {
     var trace = Trace.current();
     long queued = System.nanoTime();
     onReader(
@@ -106,10 +148,14 @@ final class DiskReader {
           attempt(
               key,
               (file, location) -> {
-                if (bytes.remaining() >= LONG_READ_BYTES) {
+                if (!isFromDrive && bytes.remaining() >= LONG_READ_BYTES) {
                   readAheadBlocks(file, location, offset, bytes.remaining());
                 }
-                return read(file, location, header(file, location, key), offset, bytes);
+                Source source =
+                    isFromDrive
+                        ? (target, at) -> device.readFromDrive(file, target, at)
+                        : cachedSource(file);
+                return read(source, location, header(source, location, key), offset, bytes);
               });
           metrics.readBytes.increment((double) into.byteSize());
           return true;
@@ -264,7 +310,7 @@ final class DiskReader {
     var location = locate(key);
     int length = (int) into.byteSize();
     var file = log.file(location.position().container());
-    if (file.isPresent() && offset <= location.shardBytes() - length) {
+    if (file.isPresent() && offset <= location.shardBytes() - length && !isKnownBad(location)) {
       var range = ahead.within(0, location.shardBytes()).around(offset, length);
       long body = location.bodyOffset();
       file.get().readAhead(body + range.from(), body + range.to());
@@ -330,7 +376,7 @@ final class DiskReader {
           if (location.shardBytes() >= LONG_READ_BYTES) {
             file.readAhead(location.position().offset(), location.bodyOffset());
           }
-          return header(file, location, key);
+          return header(cachedSource(file), location, key);
         };
     return onReader(() -> attempt(key, read));
   }
@@ -367,14 +413,26 @@ final class DiskReader {
     for (int attempt = 1; ; ) {
       var location = locate(key);
       var file = log.file(location.position().container());
+      if (isKnownBad(location)) {
+        throw damaged(key, "its drive has just failed to read it");
+      }
+      var slowAt = Deadline.after(SLOW_FAILURE);
       try {
         if (file.isPresent()) {
           return use.apply(file.get(), location);
         }
       } catch (ShardDamagedException damage) {
         if (locate(key).equals(location)) {
-          metrics.damaged.increment();
+          count(Kind.CHECKSUM, location);
           throw damage;
+        }
+      } catch (BadSectorException badSector) {
+        count(Kind.READ, location);
+        if (slowAt.left().isZero()) {
+          rememberBad(location);
+        }
+        if (locate(key).equals(location)) {
+          throw damaged(key, "its drive cannot read it: " + Failures.describe(badSector));
         }
       } catch (ClosedChannelException | NoSuchFileException _) {
         // The container was deleted during the read, by the reclaimer or by a user.
@@ -386,7 +444,28 @@ final class DiskReader {
     }
   }
 
-  private ContainerRecord.Shard header(DiskFile file, ShardLocation location, ShardKey key)
+  private void count(Kind kind, ShardLocation location) {
+    metrics.damaged.increment();
+    device.errors().noteDamage(kind, location.position());
+  }
+
+  private void rememberBad(ShardLocation location) {
+    synchronized (badShards) {
+      badShards.putLast(location.position(), Deadline.after(BAD_SHARD_TIME));
+      if (badShards.size() > MAX_BAD_SHARDS) {
+        badShards.pollFirstEntry();
+      }
+    }
+  }
+
+  private boolean isKnownBad(ShardLocation location) {
+    synchronized (badShards) {
+      var until = badShards.get(location.position());
+      return until != null && until.left().isPositive();
+    }
+  }
+
+  private ContainerRecord.Shard header(Source file, ShardLocation location, ShardKey key)
       throws IOException {
     var bytes = ByteBuffer.allocate(location.headerBytes());
     file.read(bytes, location.position().offset());
@@ -405,11 +484,7 @@ final class DiskReader {
   }
 
   private boolean read(
-      DiskFile file,
-      ShardLocation location,
-      ContainerRecord.Shard shard,
-      int offset,
-      ByteBuffer into)
+      Source file, ShardLocation location, ContainerRecord.Shard shard, int offset, ByteBuffer into)
       throws IOException {
     int length = into.remaining();
     if (offset < 0 || length < 0 || offset > shard.bodyBytes() - length) {
@@ -447,13 +522,12 @@ final class DiskReader {
     return true;
   }
 
-  private void readFully(DiskFile file, ByteBuffer into, long position, ShardKey key)
+  private void readFully(Source file, ByteBuffer into, long position, ShardKey key)
       throws IOException {
-    int wanted = into.remaining();
-    if (file.read(into.duplicate(), position) < wanted) {
+    file.read(into, position);
+    if (into.hasRemaining()) {
       throw damaged(key, "its container ends before the shard does");
     }
-    into.position(into.limit());
   }
 
   private void check(ContainerRecord.Shard shard, int index, ByteBuffer bytes)

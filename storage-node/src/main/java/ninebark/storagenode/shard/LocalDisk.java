@@ -16,6 +16,7 @@ import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
@@ -130,6 +131,7 @@ final class LocalDisk implements AutoCloseable {
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread maintainer;
   private final DiskGauges gauges;
+  private final ErrorCounter errors;
   private final Activity.Watch watch = new Activity.Watch();
 
   /** Set before the maintenance thread starts. */
@@ -153,6 +155,12 @@ final class LocalDisk implements AutoCloseable {
   private String lastFailure = "";
 
   private DiskState reportedState = DiskState.UP;
+  private DriveErrors reportedErrors = DriveErrors.NONE;
+
+  /** True from the moment at which the drive has vanished or stalled, until it is back. */
+  private boolean isInOutage;
+
+  private long seenStallCount;
 
   /** True if the last round has left space to free, which goes on even if the process rests. */
   private boolean hasWork;
@@ -168,8 +176,10 @@ final class LocalDisk implements AutoCloseable {
       Opener opener,
       Supplier<List<ShardStore>> peers,
       Duration interval,
-      MeterRegistry registry) {
+      MeterRegistry registry,
+      ErrorCounter errors) {
     this.location = location;
+    this.errors = errors;
     state =
         store.isPresent() ? new Online(store.get()) : new Offline(offlineStatus, Optional.empty());
     drive = store.map(ShardStore::drive).orElse(location.drive());
@@ -192,6 +202,7 @@ final class LocalDisk implements AutoCloseable {
 
   void start(Activity process) {
     activity = process;
+    errors.onError(() -> watch.dueIn(Duration.ZERO));
     maintainer.start();
   }
 
@@ -220,11 +231,18 @@ final class LocalDisk implements AutoCloseable {
   }
 
   DiskStatus status() {
+    var counts = Optional.of(errors.summary());
     return switch (state) {
-      case Online(var open) -> open.status();
+      case Online(var open) -> open.status().withDrive(counts, Optional.of(open.sinceLastWrite()));
       case Offline offline ->
-          replacing && !isReleased ? statusWith(DiskFault.CLOSING) : offline.status();
+          (replacing && !isReleased ? statusWith(DiskFault.CLOSING) : offline.status())
+              .withDrive(counts, Optional.empty());
     };
+  }
+
+  void clearErrors() throws IOException {
+    errors.clear();
+    errors.save(incarnation);
   }
 
   private static DiskStatus statusWith(DiskFault fault) {
@@ -270,15 +288,30 @@ final class LocalDisk implements AutoCloseable {
   /** Wakes the process if the state has changed. The maintenance of a faulty disk never rests. */
   private void reportState() {
     var now = store().map(ShardStore::state).orElse(DiskState.OFFLINE);
-    if (now != reportedState) {
+    if (isInOutage && now != DiskState.OFFLINE) {
+      isInOutage = false;
+      errors.noteOutage();
+    }
+    if (now != reportedState || !errors.summary().equals(reportedErrors)) {
       reportedState = now;
+      reportedErrors = errors.summary();
       activity.noteDemand();
     }
+    saveErrors();
     if (!now.isSound() || !lastFailure.isEmpty() || hasWork) {
       watch.dueIn(Duration.ZERO);
     } else if (now == DiskState.FULL) {
       // Nothing signals that another program has made room. The kernel answers from its memory.
       watch.dueIn(Activity.SETTLING_TIME);
+    }
+  }
+
+  private void saveErrors() {
+    try {
+      errors.save(incarnation);
+    } catch (IOException failure) {
+      // The data folder has faults of its own, and the next round tries again.
+      LOG.debug("the errors of disk {} are not stored yet", location.disk(), failure);
     }
   }
 
@@ -301,10 +334,16 @@ final class LocalDisk implements AutoCloseable {
       return;
     }
     var absence = open.absence();
+    if (absence.isEmpty()) {
+      open.verifyIndexIfSuspect();
+    }
     if (absence.isPresent()) {
+      isInOutage = absence.get() != DiskFault.SHORTAGE;
       LOG.error(
           "disk {} at {} is offline: {}", location.disk(), drive, absence.get().description());
       closeStore(open, absence.get());
+    } else if (open.needsReopening() && open.isIndexDamaged()) {
+      closeStore(open, DiskFault.REBUILDING);
     } else if (open.needsReopening()) {
       LOG.warn("disk {} at {} is reopened after an error", location.disk(), drive);
       closeStore(
@@ -315,6 +354,13 @@ final class LocalDisk implements AutoCloseable {
               .orElse(DiskFault.IO_ERROR));
     } else {
       open.setSlow(isSlow(open.fastestRecentWrite()));
+      long stalls = open.stallCount();
+      isInOutage |= stalls != seenStallCount && stalls > 0;
+      seenStallCount = stalls;
+      if (open.hasUnexplainedError()) {
+        // Before the other work, which would fail on a dead drive.
+        open.probeIfIdle();
+      }
       hasWork = open.maintain() || open.awaitsCompaction();
       if ((mayProbe && !isProbedThroughPeer()) || !open.state().isSound()) {
         open.probeIfIdle();
@@ -410,6 +456,8 @@ final class LocalDisk implements AutoCloseable {
     // A release that was requested during this attempt still applies to the old drive.
     if (expectsNew) {
       replacing = false;
+      isInOutage = false;
+      errors.clear();
     }
     state = new Online(reopened);
     if (expectsNew) {
@@ -440,6 +488,7 @@ final class LocalDisk implements AutoCloseable {
                 () -> {
                   join(maintainer, Duration.ofDays(1));
                   endRelease();
+                  saveErrors();
                   switch (state) {
                     case Online(var open) -> open.close();
                     case Offline offline ->

@@ -9,6 +9,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -103,9 +104,30 @@ public final class LocalDisks implements Disks {
       ShardStoreConfig config,
       RocksMemory memory,
       MeterRegistry registry,
-      Activity activity) {
+      Activity activity,
+      Map<DiskId, ErrorCounter> counters) {
+    DiskOpener(
+        Path dataFolder,
+        UUID cluster,
+        ShardStoreConfig config,
+        RocksMemory memory,
+        MeterRegistry registry,
+        Activity activity) {
+      this(dataFolder, cluster, config, memory, registry, activity, new ConcurrentHashMap<>());
+    }
+
     ShardStore open(Found found, ReplayProgress progress) throws IOException {
-      return LocalDisks.open(found.folder, found.identity, config, memory, registry, progress);
+      var errors = errors(found.identity.disk(), Optional.of(found));
+      return LocalDisks.open(
+          found.folder, found.identity, config, memory, registry, progress, errors);
+    }
+
+    /** Returns the counter of a disk, which outlasts the stores that are opened for it. */
+    ErrorCounter errors(DiskId disk, Optional<Found> found) {
+      var file = dataFolder.resolve(FOLDER).resolve("errors-" + disk);
+      var incarnation = found.map(one -> one.identity.incarnation());
+      return counters.computeIfAbsent(
+          disk, _ -> ErrorCounter.load(file, incarnation, InstantSource.system()));
     }
 
     LocalDisk.Opener openerOf(DiskLocation location) {
@@ -207,7 +229,8 @@ public final class LocalDisks implements Disks {
             opener.openerOf(location),
             () -> storesExcept(location.disk()),
             MAINTENANCE_INTERVAL,
-            opener.registry);
+            opener.registry,
+            opener.errors(location.disk(), Optional.empty()));
     if (offlineStatus.fault().equals(Optional.of(DiskFault.REPLACED))) {
       disk.replace();
     }
@@ -557,13 +580,14 @@ public final class LocalDisks implements Disks {
       ShardStoreConfig config,
       RocksMemory memory,
       MeterRegistry registry,
-      ReplayProgress progress)
+      ReplayProgress progress,
+      ErrorCounter errors)
       throws IOException {
     var index = folder.resolve(INDEX_FOLDER);
     var files = new RealDiskFiles(folder);
     if (!files.exists(ContainerFormat.FOLDER)) {
       LOG.error("{}: the containers are missing; the disk begins empty", folder);
-      IdentityFormat.write(files, identity.emptied());
+      IdentityFormat.write(files, identity.afterLoss());
       RocksShardIndex.erase(index);
     }
     // A device may also be mounted outside the data folder.
@@ -574,10 +598,10 @@ public final class LocalDisks implements Disks {
                 ? ReadOnlyShardIndex.open(index, memory, INDEX_BUFFER_BYTES)
                 : openIndex(index, memory, INDEX_BUFFER_BYTES);
     try {
-      return ShardStore.open(files, identity, config, opener, registry, progress);
+      return ShardStore.open(files, identity, config, opener, registry, progress, errors);
     } catch (ShardIndex.DamagedException damaged) {
       LOG.warn("{}: {}", index, Failures.describe(damaged));
-      return ShardStore.open(files, identity, config, opener, registry, progress);
+      return ShardStore.open(files, identity, config, opener, registry, progress, errors);
     }
   }
 
@@ -834,9 +858,18 @@ public final class LocalDisks implements Disks {
     require(id).cancelReplacement();
   }
 
+  @Override
+  public void clearErrors(DiskId id) throws IOException {
+    require(id).clearErrors();
+  }
+
   /** Closes a disk that has left the cluster map, so that its drive can be unmounted. */
   public void remove(DiskId id) throws IOException {
-    Optional.ofNullable(disks.remove(id)).ifPresent(LocalDisk::close);
+    var disk = disks.remove(id);
+    if (disk != null) {
+      disk.close();
+      disk.clearErrors();
+    }
     opener.forgetRelease(id);
   }
 

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.ObjIntConsumer;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.file.IoError;
 
 /**
  * The shard index of a disk whose file system is read-only. A drive usually becomes so in the
@@ -118,8 +119,8 @@ final class ReadOnlyShardIndex implements ShardIndex {
   }
 
   @Override
-  public void verify() throws IOException {
-    stored.verify();
+  public Optional<IOException> findDamage(IoError.Probe probe) throws IOException {
+    return stored.findDamage(probe);
   }
 
   @Override

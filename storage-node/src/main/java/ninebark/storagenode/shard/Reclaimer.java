@@ -214,7 +214,7 @@ final class Reclaimer {
       return;
     }
     var file = log.file(number).orElseThrow();
-    var dead = new DeadRecords(index, file, number);
+    var dead = new DeadRecords(index, log.salvaged(file, number), number);
     boolean readsAll;
     try {
       readsAll = isRetry || row.needsMerging() || !dead.findAt(work.erasedOffsets(), row);

@@ -13,6 +13,9 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.BadSectorException;
+import ninebark.storagenode.file.BadSectors;
+import ninebark.storagenode.file.IoError;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.CompressionType;
@@ -26,6 +29,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
+import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
@@ -84,6 +88,7 @@ final class RocksShardIndex implements ShardIndex {
   private final ReadOptions inMemory = new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER);
 
   private final RocksDB database;
+  private volatile boolean isSuspect;
 
   /**
    * Opens or creates the index in a folder.
@@ -341,12 +346,34 @@ final class RocksShardIndex implements ShardIndex {
   }
 
   @Override
-  public void verify() throws IOException {
+  public Optional<IOException> findDamage(IoError.Probe probe) throws IOException {
+    isSuspect = false;
+    var unreadable = BadSectors.findIn(folder, probe);
+    if (unreadable.isPresent()) {
+      return Optional.of(new BadSectorException(unreadable.get()));
+    }
     try {
       database.verifyChecksum();
+      return Optional.empty();
     } catch (RocksDBException failure) {
+      if (isCorruption(failure)) {
+        return Optional.of(new IOException(description + ": " + Failures.describe(failure)));
+      }
       throw failure(failure);
     }
+  }
+
+  /** A table that RocksDB expects and does not find is damage too. */
+  private static boolean isCorruption(RocksDBException failure) {
+    var status = failure.getStatus();
+    return status != null
+        && (status.getCode() == Status.Code.Corruption
+            || Failures.describe(failure).contains("No such file"));
+  }
+
+  @Override
+  public boolean isSuspect() {
+    return isSuspect;
   }
 
   @Override
@@ -442,6 +469,9 @@ final class RocksShardIndex implements ShardIndex {
   }
 
   private IOException failure(RocksDBException failure) {
+    if (isCorruption(failure) || IoError.of(failure) == IoError.DEVICE) {
+      isSuspect = true;
+    }
     return new IOException(description + ": " + Failures.describe(failure), failure);
   }
 }

@@ -2,6 +2,7 @@ package ninebark.storagenode.shard;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Predicate;
 import ninebark.storagenode.ShardKey;
@@ -24,10 +25,12 @@ public record ShardInFile(Path file, long offset, int bytes, boolean isIntact) {
             .flatMapToInt(name -> ContainerFormat.number(name).stream())
             .sorted()
             .toArray();
+    var device = new DeviceMonitor(files, Duration.ZERO, System::nanoTime, new ErrorCounter());
     Optional<ShardInFile> newest = Optional.empty();
     for (int number : numbers) {
       var name = ContainerFormat.fileName(number);
-      try (var file = files.open(name)) {
+      try (var container = files.open(name)) {
+        var file = new SalvagedFile(container, number, device);
         var scan =
             ContainerScan.scan(file, number, ContainerFormat.HEADER_BYTES, file.length(), false);
         for (var header : scan.records()) {

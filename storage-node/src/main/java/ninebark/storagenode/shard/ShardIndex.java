@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.function.ObjIntConsumer;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.IoError;
 
 /**
  * Maps shards to their records in the containers. The containers are authoritative. After a crash
@@ -68,8 +69,18 @@ interface ShardIndex extends Closeable {
   /** Starts making all applied changes durable, without waiting. */
   void beginFlush() throws IOException;
 
-  /** Reads all stored tables; fails if one is damaged. */
-  void verify() throws IOException;
+  /**
+   * Reads all stored tables from the drive, and returns what is damaged.
+   *
+   * @param probe shows whether the drive works, after a read has failed
+   * @throws IOException if that remains unknown
+   */
+  Optional<IOException> findDamage(IoError.Probe probe) throws IOException;
+
+  /** Returns true if an operation has met signs of damage since {@link #findDamage} last began. */
+  default boolean isSuspect() {
+    return false;
+  }
 
   /** Marks the index as damaged: the next start rebuilds it from the containers. */
   void markDamaged();

@@ -23,6 +23,7 @@ import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDisk;
@@ -33,6 +34,7 @@ import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.WriteBatch;
 import ninebark.storagenode.background.Cost;
+import ninebark.storagenode.file.BadSectorException;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.DiskFiles;
 import ninebark.storagenode.file.Drive;
@@ -61,9 +63,17 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   /** Freeing space pauses after this time, so that clients and other maintenance have a turn. */
   private static final Duration ROUND_TIME = Duration.ofSeconds(1);
 
+  /** A drive that has completed a write this recently gets no probe on request. */
+  private static final Duration FRESH_TIME = Duration.ofSeconds(5);
+
+  /** A drive may have to spin up, and a storage node has 30 s for its reply. */
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(25);
+
   private static final Deadline NEVER = Deadline.after(Duration.ofDays(36_500));
 
-  private final DiskIdentity identity;
+  /** Changes only during the opening. */
+  private volatile DiskIdentity identity;
+
   private final Drive drive;
   private final DiskFiles files;
   private final Closeable lock;
@@ -85,13 +95,20 @@ public final class ShardStore implements ShardDisk, DiskInspector {
 
   private volatile boolean slow;
 
+  /** True once the shard index is known to be damaged, so that the disk must be opened again. */
+  private volatile boolean isIndexDamaged;
+
+  /** True if the incarnation was renewed during this opening. */
+  private boolean hasLostShards;
+
   private ShardStore(
       DiskIdentity identity,
       ShardStoreConfig limits,
       DiskFiles files,
       Closeable lock,
       ShardIndex index,
-      MeterRegistry registry)
+      MeterRegistry registry,
+      ErrorCounter errors)
       throws IOException {
     var config = limits.fitting(files.capacityBytes());
     this.identity = identity;
@@ -100,15 +117,15 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     this.lock = lock;
     this.index = index;
     metrics = new DiskMetrics(registry, identity);
-    device = new DeviceMonitor(files, config.spinUpTime(), System::nanoTime);
+    device = new DeviceMonitor(files, config.spinUpTime(), System::nanoTime, errors);
     log = new ContainerLog(identity, config, files, device, index, metrics);
     queue = new WriteQueue(QUEUE_BYTES);
-    reader = new DiskReader(identity, config, index, log, metrics);
+    reader = new DiskReader(identity, config, index, log, metrics, device);
     reclaimer = new Reclaimer(files, index, log, this::performAll, metrics);
     compaction = new Compaction(files.description(), index, log, this::performAll);
     inspection =
         new ContainerInspection(
-            files.description(), index, log, this::performAll, reclaimer, metrics);
+            files.description(), index, log, this::performAll, reclaimer, metrics, errors);
     writer =
         Thread.ofPlatform()
             .name("disk-" + identity.az() + "-" + shortName() + "-writer")
@@ -142,7 +159,8 @@ public final class ShardStore implements ShardDisk, DiskInspector {
       IndexOpener opener,
       MeterRegistry registry)
       throws IOException {
-    return open(files, identity, config, opener, registry, ReplayProgress.UNTIL_DONE);
+    return open(
+        files, identity, config, opener, registry, ReplayProgress.UNTIL_DONE, new ErrorCounter());
   }
 
   /**
@@ -154,7 +172,8 @@ public final class ShardStore implements ShardDisk, DiskInspector {
       ShardStoreConfig config,
       IndexOpener opener,
       MeterRegistry registry,
-      ReplayProgress progress)
+      ReplayProgress progress,
+      ErrorCounter errors)
       throws IOException {
     var lock = files.lock(LOCK_FILE);
     Optional<ShardIndex> index = Optional.empty();
@@ -172,7 +191,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
       }
       files.makeFolder(ContainerFormat.FOLDER);
       index = Optional.of(opener.open());
-      var store = new ShardStore(found, config, files, lock, index.get(), registry);
+      var store = new ShardStore(found, config, files, lock, index.get(), registry, errors);
       store.start(progress);
       return store;
     } catch (IOException | RuntimeException failure) {
@@ -184,12 +203,34 @@ public final class ShardStore implements ShardDisk, DiskInspector {
 
   private void start(ReplayProgress progress) throws IOException {
     try {
-      log.recover(progress);
+      log.recover(progress, this::renewIncarnation);
     } catch (IOException | RuntimeException failure) {
       log.close();
       throw failure;
     }
+    try {
+      var _ = repairIdentity();
+    } catch (IOException failure) {
+      LOG.warn(
+          "{}: the copy of the identity is left to the next scrub", files.description(), failure);
+    }
     writer.start();
+  }
+
+  /**
+   * Nothing says which shards a damaged region held if the shard index does not know them. With a
+   * new incarnation, the disk counts only after repair has compared it with the index of the store.
+   */
+  private void renewIncarnation() throws IOException {
+    if (!hasLostShards) {
+      var next = identity.afterLoss();
+      if (!files.isLockedReadOnly()) {
+        IdentityFormat.write(files, next);
+        device.noteNewIdentity();
+      }
+      identity = next;
+      hasLostShards = true;
+    }
   }
 
   @Override
@@ -241,7 +282,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
 
   boolean needsReopening() {
     // During a shortage, the open disk still serves reads, and a closed one might not open again.
-    return log.needsReopening()
+    return (log.needsReopening() || isIndexDamaged)
         && (files.reserve().shortage().isEmpty() || files.reserve().allowsStart());
   }
 
@@ -321,6 +362,11 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   @Override
   public void read(ShardKey key, int offset, MemorySegment into) throws IOException {
     reader.read(key, offset, into);
+  }
+
+  @Override
+  public void readFromDrive(ShardKey key, int offset, MemorySegment into) throws IOException {
+    reader.readFromDrive(key, offset, into);
   }
 
   @Override
@@ -415,6 +461,57 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     }
   }
 
+  @Override
+  public void probe() throws IOException {
+    if (fileSystemFault.isEmpty()
+        && absence().isEmpty()
+        && sinceLastWrite().compareTo(FRESH_TIME) >= 0) {
+      var completion = new WriteRequest.Completion(id());
+      var deadline = Deadline.after(PROBE_TIMEOUT);
+      WriteRequest.Action probe =
+          () -> {
+            // Of many callers that wait together, only the first causes a write.
+            if (sinceLastWrite().compareTo(FRESH_TIME) >= 0) {
+              log.probeIdle();
+            }
+          };
+      queue.put(new WriteRequest.Task(probe, completion), WriteBatch.ALONE, deadline);
+      Interruptibly.await(
+          () -> completion.awaitDurable(deadline), "interrupted while a disk was probed");
+    }
+  }
+
+  /** Returns the time since the drive has last shown that it works. */
+  Duration sinceLastWrite() {
+    return device.sinceLastWrite();
+  }
+
+  /** Returns how often the drive was so slow with one write that the disk counted as offline. */
+  long stallCount() {
+    return device.stallCount();
+  }
+
+  /** Returns true if an I/O error calls for a probe, even while the process is idle. */
+  boolean hasUnexplainedError() {
+    return device.hasUnexplainedError();
+  }
+
+  /** Verifies the shard index if an operation has met signs of damage. */
+  void verifyIndexIfSuspect() {
+    if (index.isSuspect() && !isIndexDamaged) {
+      try {
+        var _ = verifyIndex();
+      } catch (IOException unknown) {
+        LOG.debug("{}: the shard index cannot be verified now", files.description(), unknown);
+      }
+    }
+  }
+
+  /** Returns true if the next opening rebuilds the shard index. */
+  boolean isIndexDamaged() {
+    return isIndexDamaged;
+  }
+
   boolean maySleep() {
     return device.maySleep();
   }
@@ -427,6 +524,9 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   /** Returns true if {@link #maintain} has a reason to use the drive. */
   boolean needsMaintenance() {
     return !state().isSound()
+        || hasUnexplainedError()
+        || index.isSuspect()
+        || isIndexDamaged
         || reclaimer.hasWork()
         || reclaimer.isRetryDue()
         || log.isSpaceStateStale();
@@ -471,39 +571,45 @@ public final class ShardStore implements ShardDisk, DiskInspector {
 
   @Override
   public Inspection inspectIndex() throws IOException {
-    return reader.run(() -> verifyIndex().plus(repairIdentity()));
+    return reader.run(
+        () -> {
+          var ofIndex = verifyIndex();
+          IdentityFormat.evict(files);
+          return absence().isPresent() ? ofIndex : ofIndex.plus(repairIdentity());
+        });
   }
 
-  /** With a damaged identity, the disk would work only until the next start. */
-  private Inspection repairIdentity() throws IOException {
-    try {
-      var _ = IdentityFormat.read(files);
+  /** With a damaged identity and a damaged copy, the disk would work only until the next start. */
+  private synchronized Inspection repairIdentity() throws IOException {
+    var before = files.inode(IdentityFormat.FILE);
+    if (files.isLockedReadOnly() || !IdentityFormat.repair(files, identity)) {
       return Inspection.NOTHING;
-    } catch (IOException damaged) {
-      if (absence().isPresent()) {
-        return Inspection.NOTHING;
-      }
-      metrics.damaged.increment();
-      LOG.error("{}: the identity is written again", files.description(), damaged);
-      IdentityFormat.write(files, identity);
-      return new Inspection(0, 1, 1);
     }
+    device.noteNewIdentity();
+    metrics.damaged.increment();
+    device.errors().noteDamage(ErrorHistory.Kind.CHECKSUM, before);
+    LOG.error("{}: a damaged copy of the identity was written again", files.description());
+    return new Inspection(0, 1, 1);
   }
 
-  private Inspection verifyIndex() {
-    try {
-      index.verify();
+  private Inspection verifyIndex() throws IOException {
+    var damage = index.findDamage(device::probeAfterError);
+    if (damage.isEmpty()) {
       return Inspection.NOTHING;
-    } catch (IOException damaged) {
-      metrics.damaged.increment();
-      LOG.error(
-          "{}: the disk's shard index is damaged; it is rebuilt from the containers when the disk"
-              + " is next opened",
-          files.description(),
-          damaged);
-      index.markDamaged();
-      return new Inspection(0, 1, 0);
     }
+    LOG.error(
+        "{}: the disk's shard index is damaged; it is rebuilt from the containers",
+        files.description(),
+        damage.get());
+    index.markDamaged();
+    // On a read-only file system, it cannot be rebuilt, and most of it is still readable.
+    isIndexDamaged = !files.isLockedReadOnly() && fileSystemFault.isEmpty();
+    metrics.damaged.increment();
+    boolean isUnreadable = damage.get() instanceof BadSectorException;
+    device
+        .errors()
+        .noteDamage(isUnreadable ? ErrorHistory.Kind.READ : ErrorHistory.Kind.CHECKSUM, device);
+    return new Inspection(0, 1, 0);
   }
 
   /** Makes the index durable, so that the next start replays no records. */

@@ -30,7 +30,18 @@ final class DriveBudgets {
 
   private final Map<DiskId, Semaphore> budgets = new ConcurrentHashMap<>();
 
-  void read(ShardDisk disk, ShardKey key, int offset, MemorySegment into, Deadline deadline)
+  /** One of the ways in which a disk reads a range of a shard. */
+  interface Reading {
+    void read(ShardDisk disk, ShardKey key, int offset, MemorySegment into) throws IOException;
+  }
+
+  void read(
+      Reading reading,
+      ShardDisk disk,
+      ShardKey key,
+      int offset,
+      MemorySegment into,
+      Deadline deadline)
       throws IOException, InterruptedException {
     boolean isAlone =
         into.byteSize() >= LONG_BYTES && disk.drive().deviceClass() == DeviceClass.HDD;
@@ -40,7 +51,7 @@ final class DriveBudgets {
       throw new DiskTimeoutException("disk " + disk.id() + ": earlier reads did not end in time");
     }
     try {
-      disk.read(key, offset, into);
+      reading.read(disk, key, offset, into);
     } catch (IllegalArgumentException otherLength) {
       throw new IOException("shard " + key + " is shorter than expected", otherLength);
     } finally {

@@ -86,10 +86,17 @@ record Execution(
       var _ = onPeer(id, new DiskTask.Fetch(key, offset, Math.toIntExact(into.byteSize())), into);
       return;
     }
+    readLocally(ShardDisk::read, id, key, offset, into);
+  }
+
+  /** Reads a range of a shard on a disk of this process, within the budget of its drive. */
+  void readLocally(
+      DriveBudgets.Reading reading, DiskId id, ShardKey key, int offset, MemorySegment into)
+      throws IOException, InterruptedException {
     call(
         id,
         disk -> {
-          runner.drives.read(disk, key, offset, into, deadline);
+          runner.drives.read(reading, disk, key, offset, into, deadline);
           return into;
         });
   }

@@ -8,6 +8,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import ninebark.erasure.checksum.AlgebraicSignature;
 import ninebark.storagenode.ShardDamagedException;
+import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
 import ninebark.storagenode.ShardRange;
@@ -23,7 +24,7 @@ record ShardChecks(Execution execution) {
     for (int at = 0; at < task.shards().size(); at++) {
       var shard = task.shards().get(at);
       try {
-        readInPieces(new ShardRange(shard.key(), 0, shard.shardBytes()), _ -> {});
+        verify(shard.key(), shard.shardBytes());
       } catch (IOException failure) {
         faults.put(at, DiskTask.Fault.of(failure));
       }
@@ -68,7 +69,7 @@ record ShardChecks(Execution execution) {
   private long signature(ShardRange range, AlgebraicSignature algorithm)
       throws IOException, InterruptedException {
     var value = new long[1];
-    readInPieces(range, piece -> value[0] = algorithm.extend(value[0], piece));
+    readInPieces(ShardDisk::read, range, piece -> value[0] = algorithm.extend(value[0], piece));
     return value[0];
   }
 
@@ -98,21 +99,28 @@ record ShardChecks(Execution execution) {
    */
   boolean isReadable(ShardKey key, int shardBytes) throws IOException, InterruptedException {
     try {
-      readInPieces(new ShardRange(key, 0, shardBytes), _ -> {});
+      verify(key, shardBytes);
       return true;
     } catch (ShardMissingException | ShardDamagedException _) {
       return false;
     }
   }
 
-  private void readInPieces(ShardRange range, Consumer<MemorySegment> reader)
+  /** Reads the drive, because a copy in the page cache says nothing about the stored shard. */
+  private void verify(ShardKey key, int shardBytes) throws IOException, InterruptedException {
+    readInPieces(ShardDisk::readFromDrive, new ShardRange(key, 0, shardBytes), _ -> {});
+  }
+
+  private void readInPieces(
+      DriveBudgets.Reading reading, ShardRange range, Consumer<MemorySegment> reader)
       throws IOException, InterruptedException {
     int pieceBytes = Math.min(MAX_READ_BYTES, range.length());
     try (var memory = execution.runner().readMemory.take(pieceBytes)) {
       var buffer = memory.allocate(pieceBytes);
       for (int done = 0; done < range.length(); done += pieceBytes) {
         var piece = buffer.asSlice(0, Math.min(pieceBytes, range.length() - done));
-        execution.read(execution.ownDisk(), range.key(), range.offset() + done, piece);
+        execution.readLocally(
+            reading, execution.ownDisk(), range.key(), range.offset() + done, piece);
         reader.accept(piece);
       }
     }

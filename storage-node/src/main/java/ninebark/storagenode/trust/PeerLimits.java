@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.text.Texts;
 
@@ -99,7 +100,20 @@ public final class PeerLimits {
         bytes(status.reclaimableBytes()),
         Math.max(0, status.containerCount()),
         Math.clamp(status.damageCount(), 0, Integer.MAX_VALUE),
-        Math.clamp(status.rebuiltPercent(), 0, 100));
+        Math.clamp(status.rebuiltPercent(), 0, 100),
+        status.errors().map(PeerLimits::limit),
+        status
+            .sinceVerified()
+            .map(age -> Duration.ofSeconds(Math.clamp(age.toSeconds(), 0, Integer.MAX_VALUE))));
+  }
+
+  private static DriveErrors limit(DriveErrors errors) {
+    return new DriveErrors(
+        Math.clamp(errors.readCount(), 0, Integer.MAX_VALUE),
+        Math.clamp(errors.writeCount(), 0, Integer.MAX_VALUE),
+        Math.clamp(errors.checksumCount(), 0, Integer.MAX_VALUE),
+        Math.clamp(errors.outageCount(), 0, Integer.MAX_VALUE),
+        errors.trend());
   }
 
   private static long bytes(long claimed) {

@@ -15,6 +15,7 @@ import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.WriteBatch;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.record.Since;
 import ninebark.storagenode.task.DiskTask;
 
 /** The content of a frame. */
@@ -36,6 +37,13 @@ sealed interface Message {
    * detected.
    */
   record ReadStatus() implements Request {}
+
+  /**
+   * Requests the status like {@link ReadStatus}, but with the parts that releases before 0.5.0
+   * cannot decode. Their nodes answer it with an error.
+   */
+  @Since(5)
+  record ReadFullStatus() implements Request {}
 
   /**
    * Asks which offline disks are rebuilding their shard index. {@link NodeStatus} leaves that out,
@@ -113,6 +121,12 @@ sealed interface Message {
   record InspectContainer(DiskId disk, int number) implements DiskRequest {}
 
   record InspectIndex(DiskId disk) implements DiskRequest {}
+
+  @Since(5)
+  record Probe(DiskId disk) implements DiskRequest {}
+
+  @Since(5)
+  record ClearErrors(DiskId disk) implements DiskRequest {}
 
   /** Closes the disk until an empty folder is in its place. */
   record BeginReplacement(DiskId disk) implements DiskRequest {}

@@ -402,15 +402,34 @@ final class NodeClient implements AutoCloseable {
     }
   }
 
+  /** Reads the status now, so that it shows the effect of a request. */
+  void refreshStatus() throws IOException {
+    readStatus(connection());
+  }
+
+  private static Message.Reply queryStatus(NodeConnection connection) throws IOException {
+    if (!connection.hasEarlierRelease) {
+      try {
+        return connection.query(
+            new Message.ReadFullStatus(), Optional.empty(), Deadline.after(STATUS_TIMEOUT));
+      } catch (DiskTimeoutException silent) {
+        throw silent;
+      } catch (IOException _) {
+        // If the connection is broken instead, the next request fails too.
+        connection.hasEarlierRelease = true;
+      }
+    }
+    return connection.query(
+        new Message.ReadStatus(), Optional.empty(), Deadline.after(STATUS_TIMEOUT));
+  }
+
   /** Requests the node's status. A node that sends other data meanwhile counts as responsive. */
   private void readStatus(NodeConnection connection) throws IOException {
     int silences = 0;
     long beganNanos = System.nanoTime();
     while (true) {
       try {
-        var reply =
-            connection.query(
-                new Message.ReadStatus(), Optional.empty(), Deadline.after(STATUS_TIMEOUT));
+        var reply = queryStatus(connection);
         if (!(reply instanceof Message.NodeStatus status)) {
           throw new IOException("unexpected reply to a status request");
         }
@@ -447,7 +466,8 @@ final class NodeClient implements AutoCloseable {
                     disk.incarnation(),
                     disk.status().state(),
                     disk.status().fault(),
-                    disk.status().needsSpace()))
+                    disk.status().needsSpace(),
+                    disk.status().errors()))
         .collect(Collectors.toSet());
   }
 

@@ -77,6 +77,9 @@ final class NodeConnection implements FrameChannel.Endpoint {
   /** The version of the addresses that the node has got on this connection. */
   volatile long introducedVersion = -1;
 
+  /** True once the node has refused a request of release 0.5.0. */
+  volatile boolean hasEarlierRelease;
+
   NodeConnection(String node, InFlightLimit inFlightLimit) {
     this.node = node;
     this.inFlightLimit = inFlightLimit;
@@ -228,7 +231,8 @@ final class NodeConnection implements FrameChannel.Endpoint {
       Runnable onEnd)
       throws IOException {
     // Only a status request must never wait for others.
-    boolean isLimited = !(request instanceof Message.ReadStatus);
+    boolean isLimited =
+        !(request instanceof Message.ReadStatus || request instanceof Message.ReadFullStatus);
     if (isLimited) {
       if (!wasUsed.getAndSet(true)) {
         watch.dueIn(Duration.ZERO);

@@ -164,6 +164,20 @@ final class RemoteDisk implements ShardDisk, DiskInspector {
     return query(new Message.InspectIndex(id), Message.Inspected.class).inspection();
   }
 
+  @Override
+  public void probe() throws IOException {
+    try {
+      query(new Message.Probe(id), Message.Done.class);
+    } finally {
+      node.refreshStatus();
+    }
+  }
+
+  void clearErrors() throws IOException {
+    query(new Message.ClearErrors(id), Message.Done.class);
+    node.refreshStatus();
+  }
+
   void beginReplacement() throws IOException {
     query(new Message.BeginReplacement(id), Message.Done.class);
   }

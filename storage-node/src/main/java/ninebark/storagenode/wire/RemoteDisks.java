@@ -88,6 +88,11 @@ public final class RemoteDisks implements Disks {
     require(id).cancelReplacement();
   }
 
+  @Override
+  public void clearErrors(DiskId id) throws IOException {
+    require(id).clearErrors();
+  }
+
   private RemoteDisk require(DiskId id) throws IOException {
     return Optional.ofNullable(disks().get(id))
         .orElseThrow(() -> new IOException("disk " + id + ": its node is unknown"));

@@ -13,11 +13,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskOfflineException;
+import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.DiskTimeoutException;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDisk;
@@ -132,6 +134,9 @@ final class ServerConnection implements FrameChannel.Endpoint {
           case Message.Unknown _ -> header.bodyBytes();
           case Message.Hello _,
               Message.ReadStatus _,
+              Message.ReadFullStatus _,
+              Message.Probe _,
+              Message.ClearErrors _,
               Message.ReadRebuilds _,
               Message.Read _,
               Message.ReadUnchecked _,
@@ -159,6 +164,9 @@ final class ServerConnection implements FrameChannel.Endpoint {
           case Message.RunTask run -> run.outputBytes();
           case Message.Hello _,
               Message.ReadStatus _,
+              Message.ReadFullStatus _,
+              Message.Probe _,
+              Message.ClearErrors _,
               Message.ReadRebuilds _,
               Message.Append _,
               Message.ReadLabel _,
@@ -303,6 +311,9 @@ final class ServerConnection implements FrameChannel.Endpoint {
             case Message.Append append -> append.traceparent();
             case Message.Hello _,
                 Message.ReadStatus _,
+                Message.ReadFullStatus _,
+                Message.Probe _,
+                Message.ClearErrors _,
                 Message.ReadRebuilds _,
                 Message.ReadUnchecked _,
                 Message.ReadLabel _,
@@ -391,6 +402,7 @@ final class ServerConnection implements FrameChannel.Endpoint {
     private boolean isAllowedForStorageNode() throws IOException {
       return switch (request) {
         case Message.ReadStatus _,
+            Message.ReadFullStatus _,
             Message.ReadRebuilds _,
             Message.Read _,
             Message.ReadUnchecked _,
@@ -409,6 +421,8 @@ final class ServerConnection implements FrameChannel.Endpoint {
             Message.InspectIndex _,
             Message.IntroducePeers _,
             Message.BeginReplacement _,
+            Message.Probe _,
+            Message.ClearErrors _,
             Message.CancelReplacement _ ->
             false;
       };
@@ -515,7 +529,16 @@ final class ServerConnection implements FrameChannel.Endpoint {
           server.introduce(addresses);
           yield new Message.Done();
         }
-        case Message.ReadStatus() -> nodeStatus();
+        case Message.ReadStatus() -> nodeStatus(DiskStatus::forPeers);
+        case Message.ReadFullStatus() -> nodeStatus(UnaryOperator.identity());
+        case Message.Probe(var disk) -> {
+          inspector(disk).probe();
+          yield new Message.Done();
+        }
+        case Message.ClearErrors(var disk) -> {
+          server.disks().clearErrors(disk);
+          yield new Message.Done();
+        }
         case Message.ReadRebuilds() -> rebuilds();
         case Message.ListContainers(var disk) -> containers(disk, 0);
         case Message.ListContainersAfter(var disk, int after) -> containers(disk, after);
@@ -570,13 +593,14 @@ final class ServerConnection implements FrameChannel.Endpoint {
     }
   }
 
-  private Message.NodeStatus nodeStatus() {
+  private Message.NodeStatus nodeStatus(UnaryOperator<DiskStatus> forCaller) {
     var statuses = new ArrayList<Message.ReportedDisk>();
     for (var location : server.node().locations()) {
       var now = currentLocation(location);
       var status = server.disks().status(now.disk());
       statuses.add(
-          new Message.ReportedDisk(now.disk(), now.incarnation(), now.drive(), status.forPeers()));
+          new Message.ReportedDisk(
+              now.disk(), now.incarnation(), now.drive(), forCaller.apply(status)));
     }
     return new Message.NodeStatus(statuses);
   }

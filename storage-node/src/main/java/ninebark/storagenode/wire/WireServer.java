@@ -260,7 +260,9 @@ public final class WireServer implements AutoCloseable {
   }
 
   void countRequest(Message.Request request, int bytes) {
-    if (!(request instanceof Message.ReadStatus || request instanceof Message.ReadRebuilds)) {
+    if (!(request instanceof Message.ReadStatus
+        || request instanceof Message.ReadFullStatus
+        || request instanceof Message.ReadRebuilds)) {
       onUse.run();
     }
     requests.increment();

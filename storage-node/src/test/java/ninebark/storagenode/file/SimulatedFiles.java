@@ -56,6 +56,23 @@ public final class SimulatedFiles implements DiskFiles {
     final BitSet holes = new BitSet();
     final BitSet durableHoles = new BitSet();
 
+    /** The pages that the drive cannot read until they are written again. */
+    final BitSet badPages = new BitSet();
+
+    void requireReadable(long from, long to) throws IOException {
+      int bad = badPages.nextSetBit((int) (from / PAGE_BYTES));
+      if (from < to && bad >= 0 && (long) bad * PAGE_BYTES < to) {
+        throw new IOException("Input/output error");
+      }
+    }
+
+    /** As in Linux, the write of a part of a page must first read the rest. */
+    void rewrite(long from, long to) throws IOException {
+      requireReadable(from / PAGE_BYTES * PAGE_BYTES, from);
+      requireReadable(to, Math.min(now.length, Math.ceilDiv(to, PAGE_BYTES) * PAGE_BYTES));
+      badPages.clear((int) (from / PAGE_BYTES), (int) Math.ceilDiv(to, PAGE_BYTES));
+    }
+
     long usedBytes() {
       return now.length - (long) PAGE_BYTES * holes.get(0, now.length / PAGE_BYTES).cardinality();
     }
@@ -85,6 +102,7 @@ public final class SimulatedFiles implements DiskFiles {
   private int syncs;
   private int openCount;
   private boolean isGone;
+  private boolean isFailing;
   private boolean isReadOnly;
   private boolean isLockedReadOnly;
   private boolean keepsSpaceOfHoles;
@@ -212,11 +230,30 @@ public final class SimulatedFiles implements DiskFiles {
         }
       }
     }
+    after.badPages.or(inode.badPages);
     after.holes.or(inode.durableHoles);
     after.durableHoles.or(after.holes);
     after.now = bytes;
     after.durable = bytes.clone();
     return after;
+  }
+
+  /** Makes the page with this offset unreadable until it is overwritten or punched out. */
+  public synchronized void breakSector(String name, int offset) {
+    var inode = names.get(name);
+    if (!inode.holes.get(offset / PAGE_BYTES)) {
+      inode.badPages.set(offset / PAGE_BYTES);
+    }
+  }
+
+  /** Returns the number of unreadable pages in all files. */
+  public synchronized int badSectorCount() {
+    return names.values().stream().mapToInt(inode -> inode.badPages.cardinality()).sum();
+  }
+
+  /** Makes every read, write and sync fail, as those of a dead drive do, or work again. */
+  public synchronized void setFailing(boolean failing) {
+    isFailing = failing;
   }
 
   /** Flips bits of a file, as damage would. */
@@ -449,6 +486,7 @@ public final class SimulatedFiles implements DiskFiles {
       synchronized (SimulatedFiles.this) {
         open();
         int bytes = (int) Math.max(0, Math.min(into.remaining(), inode.now.length - position));
+        inode.requireReadable(position, position + bytes);
         into.put(inode.now, (int) Math.min(position, inode.now.length), bytes);
         return bytes;
       }
@@ -468,6 +506,9 @@ public final class SimulatedFiles implements DiskFiles {
     public boolean readCached(MemorySegment into, long position) {
       synchronized (SimulatedFiles.this) {
         if (dead || closed || position > inode.now.length - into.byteSize()) {
+          return false;
+        }
+        if (isFailing || !inode.badPages.isEmpty()) {
           return false;
         }
         int bytes = (int) into.byteSize();
@@ -491,6 +532,7 @@ public final class SimulatedFiles implements DiskFiles {
         if (usedBytes() + more > spaceBytes) {
           throw new IOException("No space left on device");
         }
+        inode.rewrite(position, position + length);
         // The write counts as begun: a crash may keep a part of it.
         inode.now = put(inode.now, (int) position, bytes.array());
         inode.unsynced.add(new Unsynced.Write((int) position, bytes.array()));
@@ -527,6 +569,7 @@ public final class SimulatedFiles implements DiskFiles {
           var hole = new Unsynced.Hole((int) (at / PAGE_BYTES));
           inode.now = hole.punch(inode.now, inode.holes);
           inode.unsynced.add(hole);
+          inode.badPages.clear(hole.page());
         }
         countChange();
         return punchesHoles;
@@ -570,6 +613,7 @@ public final class SimulatedFiles implements DiskFiles {
         open();
         inode.now = Arrays.copyOf(inode.now, (int) length);
         inode.unsynced.add(new Unsynced.Length((int) length));
+        inode.badPages.clear((int) Math.ceilDiv(length, PAGE_BYTES), Integer.MAX_VALUE);
         countChange();
       }
     }
@@ -588,6 +632,9 @@ public final class SimulatedFiles implements DiskFiles {
       checkPower();
       if (closed) {
         throw new ClosedChannelException();
+      }
+      if (isFailing) {
+        throw new IOException("Input/output error");
       }
     }
 

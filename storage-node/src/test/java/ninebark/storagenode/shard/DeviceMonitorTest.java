@@ -19,7 +19,7 @@ class DeviceMonitorTest {
 
   private DeviceMonitor device(Duration spinUpTime) throws IOException {
     ShardStore.initialize(files, SimulatedDisk.IDENTITY);
-    return new DeviceMonitor(files, spinUpTime, () -> now);
+    return new DeviceMonitor(files, spinUpTime, () -> now, new ErrorCounter());
   }
 
   private void advance(Duration time) {

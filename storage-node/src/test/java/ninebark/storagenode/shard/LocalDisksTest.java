@@ -176,7 +176,8 @@ class LocalDisksTest {
             unreadableContainer,
             List::of,
             Duration.ofSeconds(1),
-            new SimpleMeterRegistry())) {
+            new SimpleMeterRegistry(),
+            new ErrorCounter())) {
       disk.set(failing);
       failing.start(Activity.constant());
       await(() -> faults.size() >= 3);

@@ -57,8 +57,9 @@ class ShardStoreTest {
     int before = disk.files.openCount();
     disk.open();
     assertThat(disk.store.containers()).hasSizeGreaterThan(5);
-    int identityAndLastContainer = 2;
-    assertThat(disk.files.openCount() - before).isEqualTo(identityAndLastContainer);
+    // The identity is read, and then compared with its copy.
+    int ofIdentity = 3;
+    assertThat(disk.files.openCount() - before).isEqualTo(ofIdentity + 1);
     for (int number = 0; number < 40; number++) {
       assertThat(disk.get(number, 0, 10_000)).isEqualTo(SimulatedDisk.content(number, 10_000));
     }
@@ -91,7 +92,8 @@ class ShardStoreTest {
                 disk.config,
                 () -> disk.index,
                 disk.registry,
-                stopsOften);
+                stopsOften,
+                disk.errors);
         break;
       } catch (ReplayProgress.Stopped _) {
         assertThat(++stopCount).isLessThan(before.containerCount());

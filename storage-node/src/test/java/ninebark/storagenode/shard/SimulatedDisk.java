@@ -40,6 +40,7 @@ final class SimulatedDisk {
   final Random random;
   final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   final ShardStoreConfig config;
+  final ErrorCounter errors = new ErrorCounter();
   private final DiskIdentity identity;
   SimulatedFiles files;
   SimulatedIndex index = new SimulatedIndex();
@@ -65,7 +66,9 @@ final class SimulatedDisk {
   }
 
   void open() throws IOException {
-    store = ShardStore.open(files, identity, config, () -> index, registry);
+    store =
+        ShardStore.open(
+            files, identity, config, () -> index, registry, ReplayProgress.UNTIL_DONE, errors);
   }
 
   /** Cuts the power and opens the disk again. The index may have an older state, or be lost. */

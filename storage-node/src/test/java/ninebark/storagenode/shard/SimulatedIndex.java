@@ -10,6 +10,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.ObjIntConsumer;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.file.IoError;
 
 /** An index in memory. A crash restores a random state since the last flush. */
 final class SimulatedIndex implements ShardIndex {
@@ -109,8 +110,8 @@ final class SimulatedIndex implements ShardIndex {
   }
 
   @Override
-  public void verify() {
-    // An index in memory has no damage.
+  public Optional<IOException> findDamage(IoError.Probe probe) {
+    return Optional.empty();
   }
 
   @Override

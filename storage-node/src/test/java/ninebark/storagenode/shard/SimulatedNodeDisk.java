@@ -64,6 +64,7 @@ public final class SimulatedNodeDisk {
 
   /** Opens the disk in the process of the caller. */
   public void start() throws IOException {
+    var errors = new ErrorCounter();
     var opener =
         new LocalDisk.Opener() {
           @Override
@@ -75,7 +76,8 @@ public final class SimulatedNodeDisk {
                     CONFIG,
                     () -> index,
                     new SimpleMeterRegistry(),
-                    progress));
+                    progress,
+                    errors));
           }
 
           @Override
@@ -91,7 +93,8 @@ public final class SimulatedNodeDisk {
             opener,
             List::of,
             MAINTENANCE_INTERVAL,
-            new SimpleMeterRegistry());
+            new SimpleMeterRegistry(),
+            errors);
     disk.start(Activity.constant());
     running = Optional.of(disk);
   }
@@ -134,14 +137,23 @@ public final class SimulatedNodeDisk {
     files.setSpace(isFull ? used + (256 << 10) : Long.MAX_VALUE / 4);
   }
 
-  /** Changes some bits of a container, as failing drives do. */
+  /**
+   * Changes bits of a container, or makes its sectors unreadable until they are rewritten, as
+   * failing drives do.
+   */
   public void damage() throws IOException {
     var names = files.list(ContainerFormat.FOLDER);
     if (!names.isEmpty()) {
       var name = ContainerFormat.FOLDER + "/" + names.get(random.nextInt(names.size()));
       int length = files.length(name);
       for (int count = random.nextInt(4); count >= 0 && length > 0; count--) {
-        files.flip(name, random.nextInt(length), 1 + random.nextInt(255));
+        int offset = random.nextInt(length);
+        int bits = 1 + random.nextInt(255);
+        if (bits % 2 == 0) {
+          files.breakSector(name, offset);
+        } else {
+          files.flip(name, offset, bits);
+        }
       }
     }
   }

@@ -27,6 +27,9 @@ enum AlertRule {
   CONSEQUENCE(Duration.ofMinutes(5)),
   /** Work fails, which is news only while no recent fault explains it. */
   SYMPTOM(Duration.ofMinutes(5)),
+  /** A drive works, but has errors. That is no fault yet, so its failure is news again. */
+  DECAY(Duration.ofSeconds(20)),
+
   OTHER_CRITICAL(Duration.ofSeconds(20)),
   OTHER_WARNING(Duration.ofMinutes(5)),
   /** A note, a layout that the owner has chosen, or a problem of the alerts themselves. */
@@ -114,6 +117,7 @@ enum AlertRule {
           CONSEQUENCE;
       case REQUESTS_FAIL, REQUESTS_FAILED, WORKER_FAILS, WORKER_LATE, SCRUB_LATE, AUDIT_FAILS ->
           SYMPTOM;
+      case DISK_ERRORS_RISE, DISK_FAILING -> DECAY;
       case ONE_AZ, TWO_AZS, INDEX_IN_FEW_AZS, ALERTS_FAIL -> NONE;
       default -> finding.level() == Finding.Level.CRITICAL ? OTHER_CRITICAL : OTHER_WARNING;
     };
@@ -125,10 +129,11 @@ enum AlertRule {
     }
     return switch (of(finding)) {
       case DRIVE, MACHINE, IMPAIRMENT, CONSEQUENCE -> FAULTS;
-      case SYMPTOM, OTHER_CRITICAL, OTHER_WARNING, NONE ->
+      case DECAY, SYMPTOM, OTHER_CRITICAL, OTHER_WARNING, NONE ->
           switch (FindingText.valueOf(finding.kind())) {
             // The later stage of a problem must not count as the end of the earlier one.
             case REQUESTS_FAIL -> FindingText.REQUESTS_FAILED.name();
+            case DISK_FAILING -> FindingText.DISK_ERRORS_RISE.name();
             case DISK_FULL -> FindingText.DISK_ALMOST_FULL.name();
             case CERTIFICATE_EXPIRED -> FindingText.CERTIFICATE_EXPIRES.name();
             case SITE_LACKS_VERSIONS, SOURCE_SILENT, REPLICATION_FAILS ->

@@ -206,7 +206,7 @@ final class Incidents {
     return switch (AlertRule.of(finding)) {
       case MACHINE -> away.contains(finding.subject());
       case IMPAIRMENT, CONSEQUENCE, SYMPTOM -> !away.isEmpty();
-      case DRIVE, OTHER_CRITICAL, OTHER_WARNING, NONE -> false;
+      case DRIVE, DECAY, OTHER_CRITICAL, OTHER_WARNING, NONE -> false;
     };
   }
 

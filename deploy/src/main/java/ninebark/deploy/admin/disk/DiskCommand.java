@@ -170,6 +170,22 @@ public final class DiskCommand implements Callable<Integer> {
     return draining.drain(server, disk.selected());
   }
 
+  @Command(
+      name = "clear",
+      description =
+          "Set the error counts of a disk back to zero, which also ends the warning about them.")
+  int clear(@Mixin Disk disk, @Mixin AdminOptions server) throws IOException, InterruptedException {
+    return command(server, DiskEndpoints.CLEAR, disk.selected());
+  }
+
+  @Command(
+      name = "probe",
+      description =
+          "Test each drive with a small write, and list the disks. This wakes sleeping drives.")
+  int probe(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return command(server, DiskEndpoints.PROBE, Map.of());
+  }
+
   @Command(name = "cancel", description = "Stop draining a disk, and keep it.")
   int cancel(@Mixin Disk disk, @Mixin AdminOptions server)
       throws IOException, InterruptedException {

@@ -30,7 +30,9 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.background.ParallelTasks;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.FailedDisks;
@@ -72,6 +74,8 @@ public record DiskEndpoints(
   public static final String FAIL = "/disks/fail";
   static final String REPLACE = "/disks/replace";
   static final String KEEP = "/disks/keep";
+  static final String CLEAR = "/disks/clear";
+  static final String PROBE = "/disks/probe";
   static final String START_REBALANCING = "/rebalance/start";
   static final String STOP_REBALANCING = "/rebalance/stop";
   static final String DISK = "disk";
@@ -108,6 +112,9 @@ public record DiskEndpoints(
                 select(
                     request, ids -> drain(ids, request.parameter(LESS_PROTECTION).isPresent()))));
     all.put(CANCEL, command(this::cancelDrain));
+    all.put(CLEAR, command(this::clearErrors));
+    // It changes nothing, and those who may see the status may also see a fresh one.
+    all.put(PROBE, AdminEndpoint.post(AdminAction.GET_STATUS, _ -> probe()));
     all.put(REMOVE, command(this::remove));
     all.put(
         FAIL,
@@ -233,7 +240,42 @@ public record DiskEndpoints(
     return now.next(now.disks(), now.groups(), now.draining(), now.balancing(), failed);
   }
 
+  private Response clearErrors(List<DiskId> ids) throws IOException {
+    for (var id : ids) {
+      disks.clearErrors(id);
+    }
+    return list();
+  }
+
+  /** Probes all disks at once, because each may first have to spin up. */
+  private Response probe() {
+    ParallelTasks.VIRTUAL.all(
+        map.get().disks().stream().<Runnable>map(place -> () -> probe(place.disk())).toList());
+    return list();
+  }
+
+  private void probe(DiskId id) {
+    try {
+      var inspector = disks.inspector(id);
+      if (inspector.isPresent()) {
+        inspector.get().probe();
+      }
+    } catch (IOException _) {
+      // The state of the disk shows the failure.
+    }
+  }
+
   private Response cancelDrain(List<DiskId> ids) throws IOException {
+    var failing =
+        ids.stream()
+            .filter(id -> disks.status(id).trend() == DriveErrors.Trend.FAILING)
+            .findFirst();
+    if (failing.isPresent()) {
+      return Response.error(
+          409,
+          "disk %1$s keeps failing, so the store would drain it again; to keep it, first run 'ninebark disk clear %1$s'"
+              .formatted(shortId(failing.get())));
+    }
     var planner = planning.planner();
     return change(now -> planner.cancelDrain(now, ids));
   }

@@ -180,6 +180,18 @@ public enum FindingText {
       Level.WARNING,
       "disk {/mnt/d1 (/dev/sdb1)} failed a write: it takes no new data until a test write succeeds",
       "check the device and its cables; to replace it: 'ninebark disk replace {/mnt/d1}'"),
+  DISK_FAILING(
+      Level.WARNING,
+      "disk {/mnt/d1 (/dev/sdb1)} keeps failing, with {24 read errors}; {it stays in use until it is replaced}",
+      "replace the drive: 'ninebark disk replace {/mnt/d1}'; if you have fixed a cable or a controller instead: 'ninebark disk clear {/mnt/d1}'"),
+  DISK_ERRORS_RISE(
+      Level.WARNING,
+      "disk {/mnt/d1 (/dev/sdb1)} has had a series of errors, with {6 read errors} so far; its drive may fail soon",
+      "check the drive with 'smartctl -a', and its cables; to replace it: 'ninebark disk replace {/mnt/d1}'; to keep it: 'ninebark disk clear {/mnt/d1}'"),
+  DISK_HAD_ERRORS(
+      Level.OK,
+      "disk {/mnt/d1 (/dev/sdb1)} has had {1 read error}",
+      "no action is needed for isolated errors, because the store repairs their damage; to reset the counts: 'ninebark disk clear {/mnt/d1}'"),
   DISK_FULL(
       Level.WARNING,
       "disk {/mnt/d1 (/dev/sdb1)} is full and takes no writes",

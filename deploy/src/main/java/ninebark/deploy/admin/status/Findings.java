@@ -26,6 +26,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.Drive;
@@ -89,6 +90,7 @@ final class Findings {
     all.index();
     all.found.addAll(all.nodes.outages());
     snapshot.map().disks().stream().filter(disk -> !all.nodes.isDown(disk)).forEach(all::disk);
+    snapshot.map().disks().forEach(all::errors);
     all.firstFolder();
     all.unusableSpace();
     all.restorations();
@@ -311,6 +313,32 @@ final class Findings {
                 .ifPresent(percent -> report(FindingText.DISK_ALMOST_FULL, name(place), percent));
       }
     }
+  }
+
+  /** Reports the errors of a disk that works. A disk that does not work has another finding. */
+  private void errors(DiskLocation place) {
+    var status = snapshot.disk(place.disk()).status();
+    var errors = status.errors().orElse(DriveErrors.NONE);
+    if (errors.equals(DriveErrors.NONE) || !status.state().isSound()) {
+      return;
+    }
+    var counts = errors.description();
+    var disk = selector(place);
+    switch (errors.trend()) {
+      case QUIET -> report(FindingText.DISK_HAD_ERRORS, name(place), counts, disk);
+      case RISING -> report(FindingText.DISK_ERRORS_RISE, name(place), counts, disk, disk);
+      case FAILING ->
+          report(FindingText.DISK_FAILING, name(place), counts, fate(place.disk()), disk, disk);
+    }
+  }
+
+  private String fate(DiskId failing) {
+    if (!snapshot.map().draining().contains(failing)) {
+      return "it stays in use until it is replaced";
+    }
+    return snapshot.map().groupsUsing(failing).isEmpty()
+        ? "its data has moved to other disks"
+        : "its data is moving to other disks";
   }
 
   /** Returns the number of disks that may still fail, for the only warning of a single server. */

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.text.NaturalOrder;
@@ -17,6 +18,7 @@ import ninebark.erasure.durability.Nines;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.Query;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.Hardware;
 import ninebark.storagenode.units.Amounts;
@@ -27,6 +29,9 @@ import ninebark.storagenode.units.Amounts;
 final class StatusReport {
   private static final int MAX_LISTED_NODES = 30;
   private static final int MAX_LISTED_DRIVES = 48;
+
+  /** A younger verdict on the drives needs no remark on its age. */
+  private static final int FRESH_SECONDS = 60;
 
   private StatusReport() {}
 
@@ -87,6 +92,19 @@ final class StatusReport {
     var summary = new StatusSummary(status);
     var lines = new ArrayList<Line>();
     lines.add(new Line("may fail", true, summary.mayFail()));
+    status
+        .verdict()
+        .filter(verdict -> verdict.disksMaySleep() && verdict.ageSeconds() > FRESH_SECONDS)
+        .map(verdict -> Amounts.span(Duration.ofSeconds(verdict.ageSeconds())))
+        .ifPresent(
+            age ->
+                lines.add(
+                    new Line(
+                        "last tested",
+                        true,
+                        "the drives may sleep, and all have worked within the last "
+                            + age
+                            + "; to test them now: 'ninebark disk probe'")));
     status
         .durability()
         .ifPresent(
@@ -281,7 +299,8 @@ final class StatusReport {
     if (rows.size() > MAX_LISTED_DRIVES && !status.hasLocalDisks()) {
       return nodes(status);
     }
-    var table = new Table("disk", "state", "data", "size", "damage", "device");
+    var table =
+        new Table("disk", "state", "data", "size", "read errors", "write", "checksum", "device");
     for (var alike : rows.values()) {
       var first = alike.getFirst();
       var drive = first.drive();
@@ -295,10 +314,17 @@ final class StatusReport {
               ? "-"
               : Amounts.bytes(alike.stream().mapToLong(StatusView.Disk::usedBytes).sum()),
           isOffline ? "-" : Amounts.bytes(first.capacityBytes()),
-          isOffline ? "-" : alike.stream().mapToLong(StatusView.Disk::damaged).sum(),
+          errors(alike, DriveErrors::readCount),
+          errors(alike, DriveErrors::writeCount),
+          errors(alike, DriveErrors::checksumCount),
           drive.device() + " " + String.join(" + ", Hardware.of(drive).serialNumbers()));
     }
     return table.text();
+  }
+
+  private static String errors(List<StatusView.Disk> disks, ToLongFunction<DriveErrors> count) {
+    var known = disks.stream().flatMap(disk -> disk.errors().stream()).toList();
+    return known.isEmpty() ? "-" : Long.toString(known.stream().mapToLong(count).sum());
   }
 
   private static String state(StatusView.Disk disk) {

@@ -15,6 +15,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DeviceClass;
@@ -31,6 +32,7 @@ import ninebark.storagenode.placement.FaultTolerance;
  * @param hasLocalDisks true if all disks are in the server that responds, false if storage nodes
  *     have them
  * @param space absent if the index does not respond, and before release 0.4.0
+ * @param verdict absent if no disk works, and before release 0.5.0
  */
 public record StatusView(
     Instant at,
@@ -52,7 +54,16 @@ public record StatusView(
     boolean hasLocalDisks,
     List<Disk> disks,
     Work work,
-    Optional<SpaceView> space) {
+    Optional<SpaceView> space,
+    Optional<Verdict> verdict) {
+  /**
+   * The age of what is known about the drives.
+   *
+   * @param ageSeconds the time since the working drive that was idle for longest has last shown
+   *     that it works
+   * @param disksMaySleep true if idle drives get no probes, so that the age can be weeks
+   */
+  record Verdict(long ageSeconds, boolean disksMaySleep) {}
 
   /**
    * Storage classes that use the same placement groups, with their tolerance or why they refuse
@@ -130,6 +141,7 @@ public record StatusView(
   /**
    * @param incarnation changes when the disk's data is replaced by an empty store
    * @param restoration present while the data of the disk is being restored
+   * @param errors absent if the disk's machine cannot be reached, and before release 0.5.0
    */
   public record Disk(
       String disk,
@@ -145,7 +157,8 @@ public record StatusView(
       long capacityBytes,
       Optional<Long> fillPercent,
       long damaged,
-      Optional<DiskRestoration> restoration) {}
+      Optional<DiskRestoration> restoration,
+      Optional<DriveErrors> errors) {}
 
   /**
    * The background work.
@@ -207,7 +220,17 @@ public record StatusView(
         snapshot.hasLocalDisks(),
         snapshot.map().disks().stream().map(place -> disk(place, snapshot)).toList(),
         work(snapshot),
-        space);
+        space,
+        verdict(snapshot));
+  }
+
+  private static Optional<Verdict> verdict(StatusSnapshot snapshot) {
+    return snapshot.disks().values().stream()
+        .map(StatusSnapshot.Disk::status)
+        .filter(status -> status.state().isSound())
+        .flatMap(status -> status.sinceVerified().stream())
+        .max(Comparator.naturalOrder())
+        .map(age -> new Verdict(age.toSeconds(), snapshot.work().disksMaySleep()));
   }
 
   static long used(StatusSnapshot snapshot) {
@@ -355,7 +378,8 @@ public record StatusView(
         status.capacityBytes(),
         Findings.fillPercent(status),
         status.damageCount(),
-        Optional.ofNullable(snapshot.restorations().get(place.disk())));
+        Optional.ofNullable(snapshot.restorations().get(place.disk())),
+        status.errors());
   }
 
   private static Work work(StatusSnapshot snapshot) {

@@ -1,6 +1,6 @@
 import {admin, command, may} from './api.js';
 import {Check, Confirm, Dialog, Field, Form, Loaded, Meter, Source, State, Table, attempt, html, toast, useData} from './components.js';
-import {ReplaceLink, diskName, isEmpty, isReleased, meaning, readDisks, serial, stateOf} from './disks.js';
+import {ReplaceLink, diskName, errorsOf, isEmpty, isReleased, meaning, readDisks, serial, stateOf} from './disks.js';
 import {ago, bytes, count, number, percent, span, time} from './format.js';
 import {Headline, levelOf, namesOf} from './overview.js';
 import {useRef, useState} from './preact.js';
@@ -117,12 +117,13 @@ function Disk({disk, isLocal, mayManage, onChange, onClose}) {
       ${disk.disksOnDrive > 1 && html`<dt>shared drive</dt><dd>If its physical drive fails, ${disk.disksOnDrive} disks fail together.</dd>`}
       <dt>device</dt><dd>${drive.device || '–'}${serial(drive) && `, serial ${serial(drive)}`}, ${disk.deviceClass}</dd>
       <dt>used</dt><dd>${disk.capacityBytes ? `${bytes(disk.usedBytes)} of ${bytes(disk.capacityBytes)}` : 'unknown'}</dd>
-      <dt>damaged shards</dt><dd>${disk.damaged ? `${disk.damaged} found since the start, and repaired` : 'none found'}</dd>
+      <dt>errors</dt><dd>${errorsOf(disk)}</dd>
     </dl>
     ${mayManage && refusals && !disk.isNodeDown && html`<div class="actions choices">
       ${(!disk.draining || isReleased(disk)) && html`<${ReplaceLink} disk=${disk} />`}
       ${(isLocal ? disk.givenUp : disk.state === 'offline' && !disk.failed) && html`<button onClick=${() => ask(() => Fail)}>Mark as failed</button>`}
       ${disk.draining ? html`<button onClick=${() => run('/disks/cancel')}>Keep this disk</button>` : html`<button onClick=${() => ask(() => Drain)}>Preview a drain</button>`}
+      ${disk.errors && errorsOf(disk) !== 'none' && html`<button onClick=${() => run('/disks/clear')}>Clear the error counts</button>`}
       ${!refusals.remove && html`<button onClick=${() => ask(() => Remove)}>Remove</button>`}
     </div>`}
   <//>`;

@@ -1,12 +1,16 @@
 // The states of disks, as all pages describe them.
 
 import {link} from './address.js';
-import {admin} from './api.js';
-import {State, html, useData} from './components.js';
-import {count, percent, sentence} from './format.js';
+import {admin, command} from './api.js';
+import {State, attempt, html, useData} from './components.js';
+import {count, percent, sentence, span} from './format.js';
+import {useEffect, useRef} from './preact.js';
 
 const REFRESH_SECONDS = 5;
 const MAX_NAMED_DISKS = 3;
+
+/** An older verdict on the drives is renewed when a person looks, or shown with its age. */
+const FRESH_SECONDS = 60;
 
 /** Returns the status, the list of disks, and each disk with what both say of it. */
 export async function readDisks() {
@@ -36,7 +40,16 @@ export function stateOf(disk) {
   if (disk.state === 'full') return ['warning', 'full'];
   if (disk.restoration) return ['warning', `restoring, ${Math.floor(percent(disk.restoration.restoredBytes, disk.restoration.expectedBytes))} %`];
   if (disk.draining) return ['none', isEmpty(disk) ? 'drained' : 'draining'];
+  if (disk.errors?.trend === 'failing') return ['warning', 'keeps failing'];
+  if (disk.errors?.trend === 'rising') return ['warning', 'has errors'];
   return ['ok', 'online'];
+}
+
+/** Returns the counts of a disk's errors in words. */
+export function errorsOf({errors}) {
+  if (!errors) return 'unknown';
+  const counts = [[errors.readCount, 'read error'], [errors.writeCount, 'write error'], [errors.checksumCount, 'checksum error'], [errors.outageCount, 'outage']];
+  return counts.filter(([amount]) => amount > 0).map(([amount, name]) => count(amount, name)).join(', ') || 'none';
 }
 
 /** Returns the name by which people know a disk: on a single server its folder, else the beginning of its id. */
@@ -68,7 +81,16 @@ export function ReplaceLink({disk}) {
  * @param except the id of a disk that is the subject of the page
  */
 export function Trouble({hasHeadline, except}) {
-  const {data, error} = useData(readDisks, [], REFRESH_SECONDS);
+  const {data, error, reload} = useData(readDisks, [], REFRESH_SECONDS);
+  const verdict = data?.status.verdict;
+  const isOld = verdict?.ageSeconds > FRESH_SECONDS;
+  const probe = () => attempt(async () => { await command('/disks/probe'); await reload(); });
+  // Only once for each visit, because an open console must not keep the store awake.
+  const hasLooked = useRef(false);
+  useEffect(() => {
+    if (data && !hasLooked.current && verdict && !verdict.disksMaySleep) probe();
+    hasLooked.current ||= Boolean(data);
+  }, [data]);
   const line = (level, text, action) => html`<div class=${`trouble ${level}`}><${State} level=${level}>${text}<//>${action}</div>`;
   const lines = () => {
     if (!data) return error && !hasHeadline && line('warning', `The state of the store is unknown. ${error.message}`);
@@ -78,6 +100,8 @@ export function Trouble({hasHeadline, except}) {
     const news = disk => (isReleased(disk) ? 'is being replaced.' : isSound(disk) ? 'is being restored.'
       : `${disk.failed ? 'has failed' : 'does not work'}${disk.fault ? `: ${disk.fault}` : ''}.`);
     return [
+      isOld && line('none', `The drives ${verdict.disksMaySleep ? 'may be asleep' : 'are idle'}, and were last known to work ${span(verdict.ageSeconds)} ago.`,
+        html`<button onClick=${probe}>Test the drives now</button>`),
       !hasHeadline && (health === 'critical' || (health === 'warning' && marked.length === 0))
         && line(health, sentence(headline), html`<a class="button" href=${link('overview')}>Show what to do</a>`),
       marked.length > MAX_NAMED_DISKS

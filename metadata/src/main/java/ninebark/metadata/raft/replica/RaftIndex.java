@@ -116,6 +116,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   private final ReplicaOptions options;
   private final IndexFolder folder;
   private final ReplicaRows rows;
+  private final HardState hardState;
   private final RaftReplica replica;
   private final ReplicaRole role;
   private final CommandBatcher batcher;
@@ -140,6 +141,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       ReplicaOptions options,
       IndexFolder folder,
       ReplicaRows rows,
+      HardState hardState,
       RaftReplica replica,
       ReplicaRole role,
       Optional<RevertGuard> guard,
@@ -149,6 +151,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     this.options = options;
     this.folder = folder;
     this.rows = rows;
+    this.hardState = hardState;
     this.replica = replica;
     this.role = role;
     this.metrics = metrics;
@@ -365,7 +368,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         if (role instanceof Voter voter) {
           replica.startGuard(voter.peers().voters(), files.last, options.activity());
         }
-        var index = new RaftIndex(options, folder, rows, replica, role, guard, metrics);
+        var index = new RaftIndex(options, folder, rows, hardState, replica, role, guard, metrics);
         index.isTrusted = hardState.mayVote();
         index.start(stateMachine, mode);
         return index;
@@ -977,6 +980,12 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   @Override
   public Inspection inspect() throws IOException {
+    folder.scrubIdentity();
+    hardState.scrub();
+    var badSector = IndexFolder.findBadSector(folder.path());
+    if (badSector.isPresent()) {
+      return new Inspection(0, List.of(badSector.get()));
+    }
     var damage = new ArrayList<String>();
     long bytes = LogInspector.scrub(folder.segments(), rows.applied(), damage);
     bytes += rows.inspect(damage);

@@ -37,6 +37,7 @@ import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.IoError;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.shard.RocksMemory;
 import org.apache.ratis.protocol.RaftPeer;
@@ -189,8 +190,9 @@ public final class SelfRepairingIndex
       throws IOException {
     Consumer<Throwable> recordingPanic =
         failure -> {
-          recordDamage(path, replicaMode, failure);
-          panic.accept(failure);
+          var cause = asBadSector(path, failure).<Throwable>map(damage -> damage).orElse(failure);
+          recordDamage(path, replicaMode, cause);
+          panic.accept(cause);
         };
     var opening =
         new Opening(
@@ -223,7 +225,21 @@ public final class SelfRepairingIndex
     }
   }
 
-  static boolean isDamage(Throwable failure) {
+  /** Returns the damage if a bad sector of the replica explains a failure of its drive. */
+  private static Optional<IOException> asBadSector(Path path, Throwable failure) {
+    if (isDamage(failure) || IoError.of(failure) != IoError.DEVICE) {
+      return Optional.empty();
+    }
+    try {
+      return IndexFolder.findBadSector(path).map(what -> new DamagedIndexException(what, failure));
+    } catch (IOException wholeDrive) {
+      failure.addSuppressed(wholeDrive);
+      return Optional.empty();
+    }
+  }
+
+  /** Returns true if a failure shows that the files of a replica are damaged. */
+  public static boolean isDamage(Throwable failure) {
     for (var cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof DamagedIndexException) {
         return true;
@@ -246,7 +262,8 @@ public final class SelfRepairingIndex
     if (!ReplicaResync.isPending(opening.path)) {
       try {
         return opening.open(false);
-      } catch (IOException failure) {
+      } catch (IOException refusal) {
+        var failure = asBadSector(opening.path, refusal).orElse(refusal);
         var mirrors = opening.replicaMode.indexMirrors();
         if (isDamage(failure) && mirrors.filter(IndexMirrors::hasMirrors).isPresent()) {
           mirrors.get().restore(Failures.describe(failure));

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -14,6 +13,8 @@ import java.util.function.UnaryOperator;
 import ninebark.metadata.raft.storage.LogHistory.Commit;
 import ninebark.metadata.rows.DamagedRowException;
 import ninebark.metadata.rows.RecordRow;
+import ninebark.storagenode.file.BadSectorException;
+import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.record.RecordCodec;
 
 /**
@@ -72,11 +73,14 @@ public final class CommitFile implements AutoCloseable {
   private static <T> Optional<T> read(Path replica, int block, RecordRow<T> format)
       throws IOException {
     try {
-      var bytes = ByteBuffer.wrap(Files.readAllBytes(path(replica)));
+      var bytes = ByteBuffer.wrap(BadSectors.readAllBytes(path(replica)));
       var row = new byte[Math.clamp(bytes.getInt(block * BLOCK_BYTES), 0, BLOCK_BYTES)];
       bytes.get(block * BLOCK_BYTES + Integer.BYTES, row);
       return Optional.of(format.decode(KEY, row));
-    } catch (NoSuchFileException | IndexOutOfBoundsException | DamagedRowException _) {
+    } catch (NoSuchFileException
+        | BadSectorException
+        | IndexOutOfBoundsException
+        | DamagedRowException _) {
       return Optional.empty();
     }
   }
@@ -111,7 +115,12 @@ public final class CommitFile implements AutoCloseable {
 
   private void write(int block, byte[] row) throws IOException {
     file.seek((long) block * BLOCK_BYTES);
-    file.write(ByteBuffer.allocate(Integer.BYTES + row.length).putInt(row.length).put(row).array());
+    // Linux would have to read the rest of a block, which fails if its sector is bad.
+    file.write(
+        ByteBuffer.allocate(Math.max(BLOCK_BYTES, Integer.BYTES + row.length))
+            .putInt(row.length)
+            .put(row)
+            .array());
     isChanged.set(true);
   }
 

@@ -55,6 +55,7 @@ import ninebark.metadata.state.StateHash;
 import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.IoError;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.shard.RocksMemory;
 
@@ -260,7 +261,9 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
       foundDamage = true;
       throw new IOException(Failures.describe(e), e);
     } catch (UncheckedIOException e) {
-      foundDamage |= e.getCause() instanceof DamagedIndexException;
+      // An inspection tells a bad sector from a failed drive.
+      foundDamage |=
+          e.getCause() instanceof DamagedIndexException || IoError.of(e) == IoError.DEVICE;
       throw e.getCause();
     } finally {
       lock.unlockRead(stamp);
