@@ -11,14 +11,12 @@ import java.lang.reflect.AccessFlag;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ninebark.deploy.fixture.ClientTools;
 import ninebark.deploy.fixture.Mounts;
-import ninebark.deploy.fixture.Program;
+import ninebark.deploy.fixture.PreloadedLibrary;
 import ninebark.deploy.simulation.SimulationAgent;
 import ninebark.deploy.simulation.SimulationProcess;
 import ninebark.storagenode.fixture.JvmOptions;
@@ -89,7 +87,7 @@ class FailingFilesTest {
     command.addAll(
         List.of(
             "env",
-            "LD_PRELOAD=" + compileLibrary(),
+            PreloadedLibrary.compile("failing/failing.c", folder),
             "LANGUAGE=C",
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
@@ -118,17 +116,6 @@ class FailingFilesTest {
     } finally {
       process.destroyForcibly();
     }
-  }
-
-  private Path compileLibrary() throws Exception {
-    ClientTools.require(
-        "gcc", new ProcessBuilder("sh", "-c", "command -v gcc").start().waitFor() == 0);
-    var library = folder.resolve("failing.so");
-    var source = "src/test/resources/failing/failing.c";
-    Program.run(
-        new ProcessBuilder("gcc", "-O1", "-shared", "-fPIC", "-o", library.toString(), source),
-        Duration.ofMinutes(3));
-    return library;
   }
 
   /**

@@ -67,6 +67,10 @@ record Advice(Rack rack, Changes changes, Contents contents) {
                     .orElseThrow());
           }
         });
+    on(
+        finding,
+        "'ninebark disk clear ([^ ']+)'",
+        words -> rack.attempt("/disks/clear", "disk=" + words.group(1)));
     on(finding, "delete objects", _ -> contents.makeRoom(rack.gateway(), 0));
     on(
         finding,

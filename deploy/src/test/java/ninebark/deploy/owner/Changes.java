@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -198,6 +199,25 @@ final class Changes {
             status.disks().stream()
                 .filter(disk -> disk.isOn(volume))
                 .allMatch(Status.Disk::isOffline));
+  }
+
+  /** Lets some sectors fail for good, and waits for the scrub, as a month would. */
+  void breakSectors(Volume drive) throws Exception {
+    rack.hasLostDrives = true;
+    drive.breakSectors(random);
+    var before = JsonMapper.shared().readTree(rack.insist("/scrub/start", "")).required("at");
+    var began = Instant.parse(before.asString());
+    Waiting.await(
+        History.TIMEOUT,
+        () ->
+            JsonMapper.shared()
+                .readTree(rack.insist("/scrub", ""))
+                .required("disks")
+                .valueStream()
+                .allMatch(
+                    disk ->
+                        disk.required("done").asBoolean()
+                            && !Instant.parse(disk.required("finish").asString()).isBefore(began)));
   }
 
   void giveUp(Volume drive) throws Exception {

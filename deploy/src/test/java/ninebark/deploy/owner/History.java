@@ -82,7 +82,7 @@ final class History {
           case ADD_DRIVE, FOLLOW_NOTES -> hasDrives || !status.isCluster();
           case FILL, CHOOSE_PARITY, MOVE_DRIVES, SWAP_DRIVES -> hasDrives;
           case DRAIN_DRIVE, CANCEL_DRAIN -> computer.drives.size() > 1;
-          case REPLACE_DRIVE, LOSE_DRIVE, GIVE_UP_DRIVE ->
+          case REPLACE_DRIVE, LOSE_DRIVE, GIVE_UP_DRIVE, BREAK_SECTORS ->
               computer.drives.size() > 1 && status.drivesThatMayFail() > 0;
           case LOSE_SYSTEM_DISK ->
               hasDrives && (computer.systemDisk.isPresent() || status.drivesThatMayFail() > 0);
@@ -102,6 +102,7 @@ final class History {
       case REPLACE_DRIVE -> changes.release(rack.oldestDrive(computer));
       case LOSE_DRIVE -> changes.lose(drive);
       case GIVE_UP_DRIVE -> changes.giveUp(drive);
+      case BREAK_SECTORS -> changes.breakSectors(drive);
       case MOVE_DRIVES -> changes.remount(computer, false);
       case SWAP_DRIVES -> changes.remount(computer, true);
       case LOSE_SYSTEM_DISK -> changes.loseDataFolder(computer);

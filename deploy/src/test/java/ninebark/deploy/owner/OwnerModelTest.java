@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import ninebark.deploy.fixture.Mounts;
+import ninebark.deploy.fixture.PreloadedLibrary;
 import ninebark.deploy.simulation.SimulationAgent;
 import ninebark.deploy.simulation.SimulationProcess;
 import ninebark.storagenode.fixture.JvmOptions;
@@ -39,6 +40,7 @@ class OwnerModelTest {
             "1:ONLY_DRIVES:6:SWAP_DRIVES,CHOOSE_PARITY+KILL",
             "17:SYSTEM_DISK:2:FOLLOW_NOTES,CANCEL_DRAIN+KILL",
             "1003:SYSTEM_DISK:4:DRAIN_DRIVE+FULL",
+            "7:SYSTEM_DISK:4:BREAK_SECTORS,DRAIN_DRIVE",
             "32:SYSTEM_DISK:4:UNPLUG_DRIVES",
             "1006:ONE_FOLDER:3:ADD_DRIVE+KILL,FILL"));
   }
@@ -79,6 +81,8 @@ class OwnerModelTest {
     var command = new ArrayList<>(Mounts.running("true"));
     command.addAll(
         List.of(
+            "env",
+            PreloadedLibrary.compile("drives/bad-sectors.c", folder),
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             option,
             "--enable-native-access=ALL-UNNAMED",

@@ -45,6 +45,7 @@ record Script(long seed, Layout layout, int driveCount, List<Step> steps) {
     CHANGE_CLOCK,
     FOLLOW_NOTES,
     CHOOSE_PARITY,
+    BREAK_SECTORS,
     JOIN,
     LEAVE,
     LOSE_MACHINE,
@@ -103,7 +104,7 @@ record Script(long seed, Layout layout, int driveCount, List<Step> steps) {
                 Layout.ONLY_DRIVES,
                 Layout.ONLY_DRIVES));
     var ofCluster = EnumSet.range(Act.JOIN, Act.CHANGE_ADDRESSES);
-    var ofServer = EnumSet.range(Act.ADD_DRIVE, Act.CHOOSE_PARITY);
+    var ofServer = EnumSet.range(Act.ADD_DRIVE, Act.BREAK_SECTORS);
     boolean isCluster = seed % SEEDS_PER_CLUSTER == 0;
     var acts =
         isCluster

@@ -1,9 +1,17 @@
 package ninebark.deploy.owner;
 
+import static ninebark.storagenode.file.DiskFile.PAGE_BYTES;
+
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /** A drive of the model: a file system in memory with a size, which only this process sees. */
@@ -21,6 +29,23 @@ public record Volume(Path path, int mebibytes) {
   /** Pulls the drive out, and leaves its empty mount point. */
   public void destroy() throws IOException {
     run("umount -n -l " + path);
+  }
+
+  /** Marks some pages of each container as unreadable; see {@code bad-sectors.c}. */
+  void breakSectors(RandomGenerator random) throws IOException {
+    var page = "this page is bad".repeat(PAGE_BYTES / 16).getBytes(StandardCharsets.US_ASCII);
+    try (var containers = Files.list(path.resolve("containers"))) {
+      for (var container : containers.sorted().toList()) {
+        try (var file = FileChannel.open(container, StandardOpenOption.WRITE)) {
+          long pageCount = file.size() / PAGE_BYTES;
+          for (int left = 3; left > 0 && pageCount > 0; left--) {
+            file.write(ByteBuffer.wrap(page), random.nextLong(pageCount) * PAGE_BYTES);
+          }
+        } catch (NoSuchFileException _) {
+          // The store has just deleted this container.
+        }
+      }
+    }
   }
 
   /** Mounts the same file system at another place. */
