@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import ninebark.deploy.admin.alerts.AlertsCommand;
 import ninebark.deploy.admin.cert.CertCommand;
 import ninebark.deploy.admin.diagnose.DiagnoseCommand;
@@ -23,6 +24,7 @@ import ninebark.deploy.admin.user.UserCommand;
 import ninebark.deploy.membership.NodeCommand;
 import ninebark.deploy.membership.NotAdmittedException;
 import ninebark.deploy.process.CarrierThreads;
+import ninebark.deploy.process.StallWatchdog;
 import ninebark.deploy.process.Version;
 import ninebark.deploy.setup.minio.McDocuments;
 import ninebark.deploy.setup.text.Terminal;
@@ -107,7 +109,8 @@ public final class Main implements Runnable {
     if (arguments.length > 0 && arguments[0].equals(McDocuments.COMMAND)) {
       System.exit(McDocuments.run(List.of(arguments).subList(1, arguments.length)));
     }
-    CarrierThreads.watch();
+    boolean isServer = arguments.length > 0 && arguments[0].equals("server");
+    CarrierThreads.watch(isServer ? Optional.of(StallWatchdog.ofProcess()) : Optional.empty());
     System.exit(run(arguments));
   }
 

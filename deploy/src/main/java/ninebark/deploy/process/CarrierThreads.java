@@ -6,8 +6,10 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import jdk.management.VirtualThreadSchedulerMXBean;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.Activity;
@@ -55,14 +57,28 @@ public final class CarrierThreads {
       ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
   private final int usualCount = scheduler.getParallelism();
 
-  private CarrierThreads() {}
+  private final Optional<StallWatchdog> watchdog;
 
-  /** Starts to watch the virtual threads of this process until it ends. */
-  public static void watch() {
+  /** Set by each probe, also by one that starts only after its check has given up. */
+  private final AtomicBoolean hasProbeRun = new AtomicBoolean();
+
+  /** The CPU time of all carriers between the last two calls of {@link #countBusy}. */
+  private long usedNanos;
+
+  private CarrierThreads(Optional<StallWatchdog> watchdog) {
+    this.watchdog = watchdog;
+  }
+
+  /**
+   * Starts to watch the virtual threads of this process until it ends.
+   *
+   * @param watchdog learns whether they can start; empty for a command, which may compute for long
+   */
+  public static void watch(Optional<StallWatchdog> watchdog) {
     Thread.ofPlatform()
         .daemon()
         .name("carrier-threads")
-        .start(() -> new CarrierThreads().keepRunning());
+        .start(() -> new CarrierThreads(watchdog).keepRunning());
   }
 
   private void keepRunning() {
@@ -79,6 +95,12 @@ public final class CarrierThreads {
         boolean canRun = canRun();
         int mounted = scheduler.getMountedVirtualThreadCount();
         int most = limit(usualCount, mounted, countBusy());
+        if (hasProbeRun.getAndSet(false)) {
+          watchdog.ifPresent(StallWatchdog::noteProgress);
+        } else {
+          watchdog.ifPresent(
+              each -> each.noteStall(MAX_DELAY.plus(CHECK_INTERVAL), Duration.ofNanos(usedNanos)));
+        }
         if (!canRun) {
           // Carriers that wait for a sync do not count as mounted, but the limit includes them.
           long needed = (long) scheduler.getPoolSize() + mounted;
@@ -125,7 +147,7 @@ public final class CarrierThreads {
     var all = new Thread[root.activeCount()];
     var now = new HashMap<Long, Long>();
     int busy = 0;
-    long usedNanos = 0;
+    usedNanos = 0;
     for (var thread : Arrays.copyOf(all, root.enumerate(all))) {
       if (thread.getClass().getName().equals("jdk.internal.misc.CarrierThread")) {
         long nanos = threads.getThreadCpuTime(thread.threadId());
@@ -144,9 +166,13 @@ public final class CarrierThreads {
   }
 
   /** Returns true if a new virtual thread soon gets a carrier. */
-  private static boolean canRun() throws InterruptedException {
+  private boolean canRun() throws InterruptedException {
     var hasRun = new CountDownLatch(1);
-    Thread.startVirtualThread(hasRun::countDown);
+    Thread.startVirtualThread(
+        () -> {
+          hasProbeRun.set(true);
+          hasRun.countDown();
+        });
     return hasRun.await(MAX_DELAY.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import jdk.management.VirtualThreadSchedulerMXBean;
 import ninebark.storagenode.fixture.Waiting;
@@ -57,7 +58,7 @@ class CarrierThreadsTest {
   }
 
   private static void loadSlowly() throws InterruptedException {
-    CarrierThreads.watch();
+    CarrierThreads.watch(Optional.empty());
     var scheduler = ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
     var loading = new ArrayList<Thread>();
     for (int i = 0; i < scheduler.getParallelism(); i++) {
