@@ -1,9 +1,9 @@
 package ninebark.gateway;
 
-import java.util.Locale;
 import java.util.Set;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Rewrites spellings that only MinIO accepts into those of S3. That happens after the signature was
@@ -32,7 +32,7 @@ final class MinioSpelling {
       var name = sent.name(i);
       var value = sent.value(i);
       if (name.equals("x-amz-object-lock-mode")) {
-        headers.add(name, value.toUpperCase(Locale.ROOT));
+        headers.add(name, Texts.upperCase(value));
       } else if (!value.isEmpty() || !OPTIONS.contains(name)) {
         headers.add(name, value);
       }

@@ -1,12 +1,12 @@
 package ninebark.gateway;
 
-import java.util.Locale;
 import java.util.stream.Stream;
 import ninebark.gateway.http.Exchange;
 import ninebark.gateway.http.HttpService;
 import ninebark.gateway.http.Rejection;
 import ninebark.gateway.http.ResponseHead;
 import ninebark.gateway.http.message.Headers;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Lets browsers run the pages of the S3 endpoint without an origin. All tenants share that
@@ -56,7 +56,7 @@ record PageSandbox(HttpService s3) implements HttpService {
       return false;
     }
     int end = contentType.indexOf(';');
-    var type = (end < 0 ? contentType : contentType.substring(0, end)).toLowerCase(Locale.ROOT);
+    var type = Texts.lowerCase(end < 0 ? contentType : contentType.substring(0, end));
     return type.equals("application/pdf")
         || (Stream.of("image/", "video/", "audio/").anyMatch(type::startsWith)
             && isPlainName(type.substring(type.indexOf('/') + 1)));

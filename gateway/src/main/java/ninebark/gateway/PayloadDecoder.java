@@ -1,6 +1,5 @@
 package ninebark.gateway;
 
-import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -15,6 +14,7 @@ import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.protocol.digest.Checksums;
 import ninebark.gateway.protocol.request.HeaderText;
 import ninebark.gateway.protocol.request.Payload;
+import ninebark.storagenode.text.Texts;
 
 /** Decodes the request body according to its payload mode. */
 final class PayloadDecoder {
@@ -90,7 +90,7 @@ final class PayloadDecoder {
   static Headers withHoisted(Headers headers, QueryParameters query) {
     var hoisted = Headers.builder();
     for (var parameter : query.all()) {
-      var name = parameter.name().toLowerCase(Locale.ROOT);
+      var name = Texts.lowerCase(parameter.name());
       if (name.startsWith("x-amz-")
           && !OF_SIGNATURE.contains(name)
           && Checksums.byHeader(name).isEmpty()

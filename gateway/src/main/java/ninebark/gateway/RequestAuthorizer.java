@@ -15,6 +15,7 @@ import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.access.policy.ConditionValues;
 import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.access.principal.Principal;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
@@ -59,6 +60,8 @@ record RequestAuthorizer(
     RecentRefusals refusals)
     implements ResourceAuthorizer {
   private static final Logger LOG = LoggerFactory.getLogger(RequestAuthorizer.class);
+
+  private static final long STEPS_PER_DECISION = 500;
 
   /** Returns the addressed bucket; empty also if its name is invalid. */
   Optional<Bucket> lookUpBucket(Address address) throws IOException {
@@ -158,10 +161,13 @@ record RequestAuthorizer(
       Optional<ObjectInfo> found)
       throws IOException {
     var request = accessRequest(source, action, bucketName, key, found, UnaryOperator.identity());
-    if (decide(request) instanceof Authorizer.Decision.Deny(_, var reason)) {
+    if (decide(request) instanceof Authorizer.Decision.Deny deny) {
       refusals.add(
-          source.now(), source.requestId(), request, reading(() -> Authorizer.explain(request)));
-      throw denied(source, action, request.resource(), reason);
+          source.now(),
+          source.requestId(),
+          request,
+          reading(() -> Authorizer.explain(request, deny)));
+      throw denied(source, action, request.resource(), deny.reason());
     }
     requireMfa(source, action);
   }
@@ -238,6 +244,8 @@ record RequestAuthorizer(
       Optional<ObjectInfo> found,
       UnaryOperator<ConditionValues> conditions)
       throws IOException {
+    // One request may ask about thousands of keys or buckets.
+    RequestBudget.current().spend(STEPS_PER_DECISION);
     var resource = new AddressedResource(index, origins, documents, source, key, found);
     Optional<BucketAccess> access =
         source.bucket().isPresent()
@@ -327,7 +335,7 @@ record RequestAuthorizer(
             Optional.empty(),
             Optional.empty(),
             WithoutListing::new);
-    return !reading(() -> Requirements.of(access)).isNever();
+    return !reading(() -> Requirements.isNeverAllowed(access));
   }
 
   /** The values of a request that is no listing: whatever a listing would ask for is unknown. */

@@ -20,6 +20,7 @@ import ninebark.gateway.http.ClientConnectionException;
 import ninebark.gateway.http.Exchange;
 import ninebark.gateway.http.HttpService;
 import ninebark.gateway.http.Rejection;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
@@ -532,6 +533,8 @@ final class RequestPipeline implements HttpService {
   private Decision decideAgain(
       Received received, boolean isPresigned, Optional<Bucket> bucket, Instant now)
       throws IOException {
+    // A watch may last for days, so each of its checks gets the budget of a new request.
+    RequestBudget.current().allowMatching(Long.MAX_VALUE);
     var current = currentState(bucket);
     var validAt = validityTime(received.operation(), received.headers(), received.now(), now);
     // A signature in the header does not expire; it only had to be recent when it arrived.

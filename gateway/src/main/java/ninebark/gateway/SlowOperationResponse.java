@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import ninebark.gateway.http.ClientConnectionException;
 import ninebark.gateway.http.Exchange;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
@@ -43,7 +44,8 @@ record SlowOperationResponse(Responses responses, RequestFailures failures, Dura
               }
               return operation.call();
             });
-    Thread.ofVirtual().start(Trace.carry(task));
+    var budget = RequestBudget.current();
+    Thread.ofVirtual().start(Trace.carry(() -> budget.run(task)));
     long timeout = delay.toMillis();
     try {
       responses.send(exchange, accessRecord, task.get(timeout, TimeUnit.MILLISECONDS));

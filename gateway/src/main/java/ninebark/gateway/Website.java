@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.Exchange;
@@ -30,6 +29,7 @@ import ninebark.gateway.record.AccessRecord;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.parameter.CorsHeaders;
 import ninebark.metadata.Bucket;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Serves buckets as static websites to everyone whom their policies allow. Each bucket has its own
@@ -93,8 +93,8 @@ record Website(
         .orElseGet(
             () -> {
               int colon = host.lastIndexOf(':');
-              return (colon > host.lastIndexOf(']') ? host.substring(0, colon) : host)
-                  .toLowerCase(Locale.ROOT);
+              return Texts.lowerCase(
+                  colon > host.lastIndexOf(']') ? host.substring(0, colon) : host);
             });
   }
 

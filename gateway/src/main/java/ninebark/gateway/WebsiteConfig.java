@@ -2,8 +2,8 @@ package ninebark.gateway;
 
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Static websites from buckets, on a listener of their own.
@@ -17,6 +17,6 @@ public record WebsiteConfig(Optional<InetSocketAddress> listen, List<String> bas
       new WebsiteConfig(Optional.empty(), List.of("s3-website.localhost"));
 
   public WebsiteConfig {
-    baseDomains = baseDomains.stream().map(domain -> domain.toLowerCase(Locale.ROOT)).toList();
+    baseDomains = baseDomains.stream().map(domain -> Texts.lowerCase(domain)).toList();
   }
 }

@@ -9,6 +9,7 @@ import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.Instruction;
 import java.lang.classfile.Opcode;
+import java.lang.classfile.constantpool.MethodRefEntry;
 import java.lang.classfile.instruction.ConstantInstruction;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -29,6 +31,9 @@ import org.junit.jupiter.api.Test;
 class LinearParsingTest {
   private static final List<String> MODULES =
       List.of("erasure", "storage-node", "metadata", "gateway", "scrubber", "lifecycle", "deploy");
+
+  /** In these modules, text of any client reaches the methods that change its case. */
+  private static final Set<String> TAKE_REQUESTS = Set.of("storage-node", "metadata", "gateway");
 
   /** These classes handle only figures and sentences of their own, or the words of a command. */
   private static final Set<String> EXEMPT =
@@ -56,7 +61,11 @@ class LinearParsingTest {
         for (var file : classes) {
           var name = file.getFileName().toString().split("[$.]", 2)[0];
           if (!EXEMPT.contains(name)) {
-            faults(ClassFile.of().parse(file)).forEach(fault -> faults.add(name + ": " + fault));
+            var type = ClassFile.of().parse(file);
+            faults(type).forEach(fault -> faults.add(name + ": " + fault));
+            if (TAKE_REQUESTS.contains(module) && !name.equals("Texts") && changesCase(type)) {
+              faults.add(name + ": expected Texts.lowerCase or Texts.upperCase");
+            }
           }
         }
       }
@@ -145,5 +154,15 @@ class LinearParsingTest {
     } catch (PatternSyntaxException _) {
       return false;
     }
+  }
+
+  /** Java's methods for that take quadratic time for some letters. */
+  private static boolean changesCase(ClassModel type) {
+    return StreamSupport.stream(type.constantPool().spliterator(), false)
+        .anyMatch(
+            entry ->
+                entry instanceof MethodRefEntry method
+                    && method.owner().asInternalName().equals("java/lang/String")
+                    && method.name().stringValue().matches("to(Lower|Upper)Case"));
   }
 }

@@ -5,11 +5,13 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -18,7 +20,9 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.gateway.http.client.AddressRule;
+import ninebark.storagenode.ClientId;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.FairSemaphore;
 import ninebark.storagenode.background.Worker;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -217,11 +221,15 @@ class ModuleDependenciesTest {
         .that()
         .resideInAPackage("ninebark.gateway.http..")
         .should()
-        .dependOnClassesThat()
-        .resideInAnyPackage(
-            "ninebark.metadata..",
-            "ninebark.storagenode",
-            "ninebark.storagenode.[placement|shard|stripe|wire]..")
+        .dependOnClassesThat(
+            JavaClass.Predicates.resideInAnyPackage(
+                    "ninebark.metadata..",
+                    "ninebark.storagenode",
+                    "ninebark.storagenode.[placement|shard|stripe|wire]..")
+                // Accounts take turns at the processors as they do at all other queues.
+                .and(
+                    DescribedPredicate.not(
+                        JavaClass.Predicates.belongToAnyOf(ClientId.class, FairSemaphore.class))))
         .check(CLASSES);
   }
 
@@ -262,6 +270,23 @@ class ModuleDependenciesTest {
             "org.eclipse.paho..",
             "redis.clients..")
         .check(CLASSES);
+  }
+
+  /** The resolver blocks in native code, where a virtual thread would keep its carrier. */
+  @Test
+  void only_one_class_resolves_host_names() {
+    assertThat(
+            CLASSES.stream()
+                .filter(user -> !isInModule(user.getPackageName(), "bench"))
+                .flatMap(user -> user.getAccessesFromSelf().stream())
+                .filter(access -> access.getTargetOwner().isAssignableTo(InetAddress.class))
+                .filter(
+                    access ->
+                        access
+                            .getName()
+                            .matches("get(All)?ByName|getLocalHost|get(Canonical)?HostName"))
+                .map(access -> access.getOriginOwner().getSimpleName()))
+        .containsOnly("HostNames");
   }
 
   /** Each class that uses one of these can connect to another server. */

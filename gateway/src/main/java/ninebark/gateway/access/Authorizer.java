@@ -289,6 +289,11 @@ public final class Authorizer {
 
   /** Decides an access request and returns what was considered. */
   public static Explanation explain(AccessRequest request) {
+    return explain(request, decide(request));
+  }
+
+  /** Returns what was considered for a decision. */
+  public static Explanation explain(AccessRequest request, Decision decision) {
     var considered = new ArrayList<Explanation.Considered>();
     request
         .bucket()
@@ -328,7 +333,7 @@ public final class Authorizer {
                 permissions.limits().forEach(each -> considered.add(explain(each, request)));
               });
     }
-    return new Explanation(decide(request), considered);
+    return new Explanation(decision, considered);
   }
 
   private static Explanation.Considered explain(Permissions.Limit limit, AccessRequest request) {

@@ -2,16 +2,19 @@ package ninebark.gateway.access;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.gateway.access.Authorizer.AccessRequest;
 import ninebark.gateway.access.policy.Assumption;
 import ninebark.gateway.access.policy.ConditionValues;
+import ninebark.gateway.http.RequestBudget;
 
 /**
  * The requirements for a request that is known only in part. The code that decides requests is run
@@ -35,6 +38,17 @@ public record Requirements(List<List<String>> alternatives, boolean isComplete) 
 
   /** Determines the requirements for a request with unknown values of condition keys. */
   public static Requirements of(AccessRequest request) {
+    return of(request, Requirements::simplified);
+  }
+
+  /** Returns true if no values allow a request. That is much cheaper than naming the values. */
+  public static boolean isNeverAllowed(AccessRequest request) {
+    return of(request, allowed -> allowed.stream().limit(1).toList()).isNever();
+  }
+
+  private static Requirements of(
+      AccessRequest request,
+      Function<List<Map<Assumption, Boolean>>, Collection<Map<Assumption, Boolean>>> simplify) {
     var allowed = new ArrayList<Map<Assumption, Boolean>>();
     var met = new LinkedHashSet<Assumption>();
     var pending = new ArrayDeque<List<Boolean>>();
@@ -56,10 +70,11 @@ public record Requirements(List<List<String>> alternatives, boolean isComplete) 
         var other = new ArrayList<>(all.subList(0, i));
         other.add(false);
         pending.push(other);
+        RequestBudget.current().spend(i);
       }
     }
     return new Requirements(
-        simplified(allowed).stream()
+        simplify.apply(allowed).stream()
             .map(
                 each ->
                     each.entrySet().stream()
@@ -136,6 +151,7 @@ public record Requirements(List<List<String>> alternatives, boolean isComplete) 
       Assumption condition,
       Map<Assumption, Boolean> alternative,
       List<Map<Assumption, Boolean>> all) {
+    RequestBudget.current().spend(10L * (alternative.size() + all.size()));
     var opposite = new HashMap<>(alternative);
     opposite.put(condition, !alternative.get(condition));
     return all.stream().anyMatch(other -> opposite.entrySet().containsAll(other.entrySet()));

@@ -2,11 +2,8 @@ package ninebark.gateway.client;
 
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetAddress;
 import java.net.NetworkInterface;
-import java.net.SocketException;
 import java.net.URI;
-import java.net.UnknownHostException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -22,6 +19,7 @@ import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.client.WebClient;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trust.AuthorityTrust;
+import ninebark.storagenode.trust.HostNames;
 import ninebark.storagenode.trust.PeerTrust;
 
 /** A client of one HTTP listener, with or without TLS. Threads: safe. */
@@ -117,9 +115,9 @@ public final class AdminConnection implements AutoCloseable {
   /** Returns true for the addresses of this machine. */
   public static boolean isOnThisMachine(String host) {
     try {
-      var resolved = InetAddress.getByName(host);
+      var resolved = HostNames.addresses(host).getFirst();
       return resolved.isLoopbackAddress() || NetworkInterface.getByInetAddress(resolved) != null;
-    } catch (UnknownHostException | SocketException unknown) {
+    } catch (IOException unknown) {
       return false; // The first request fails and names the host.
     }
   }

@@ -30,6 +30,7 @@ import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.protocol.request.AccountHeader;
 import ninebark.metadata.AccountId;
+import ninebark.storagenode.failure.Backoff;
 import ninebark.storagenode.text.Texts;
 
 /**
@@ -38,7 +39,7 @@ import ninebark.storagenode.text.Texts;
  */
 public final class S3Client implements AutoCloseable {
   private static final int MAX_ATTEMPTS = 9;
-  private static final Duration FIRST_DELAY = Duration.ofMillis(200);
+  private static final Duration FIRST_DELAY = Duration.ofMillis(250);
 
   /** Time until a response has arrived, which includes the transfer of the request's body. */
   private static final Duration TIMEOUT = Duration.ofHours(1);
@@ -311,7 +312,7 @@ public final class S3Client implements AutoCloseable {
       if (responseCount() == 0 || attempt == attempts) {
         throw failure;
       }
-      Thread.sleep(delay);
+      Thread.sleep(Backoff.withJitter(delay));
       delay = delay.multipliedBy(2);
     }
   }

@@ -777,6 +777,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
     outbound.begin(ResponseFormat.head(head, length, chunked, mustClose(exchange), 0));
   }
 
+  CpuShares cpuShares() {
+    return server.cpuShares();
+  }
+
   ClientMemory.Reservation memory() {
     return memory;
   }

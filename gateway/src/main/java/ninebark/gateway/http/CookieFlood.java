@@ -2,7 +2,7 @@ package ninebark.gateway.http;
 
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Discards the cookies of a request whose head is too large. A page on any port of the host can set
@@ -22,9 +22,7 @@ final class CookieFlood {
   static boolean drop(ByteBuf received, int headBytes) {
     int start = received.readerIndex();
     int name =
-        received
-            .toString(start, headBytes, StandardCharsets.ISO_8859_1)
-            .toLowerCase(Locale.ROOT)
+        Texts.lowerCase(received.toString(start, headBytes, StandardCharsets.ISO_8859_1))
             .indexOf(NAME);
     if (name < 0) {
       return false;

@@ -7,13 +7,16 @@ import java.net.NetworkInterface;
 import java.net.SocketAddress;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.ByteSource;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.Target;
+import ninebark.storagenode.ClientId;
 
 /**
  * One request and its response. Threads: the one that serves the request.
@@ -30,7 +33,14 @@ public final class Exchange {
 
   private static final int SLICE_BYTES = 64 * 1024;
 
+  /**
+   * Some clients close their side of the connection after the request, and still read the response.
+   * That looks like a client that has left, so their requests are served for this long.
+   */
+  private static final Duration HALF_CLOSED_TIME = Duration.ofSeconds(2);
+
   private final Connection connection;
+  private final RequestBudget budget;
   private final RequestHead head;
   private final TrustedProxies.Origin origin;
   private final int headBytes;
@@ -66,6 +76,16 @@ public final class Exchange {
     this.signedTarget = head.target();
     this.headers = head.headers();
     this.source = body;
+    this.budget = new RequestBudget(Optional.of(connection.cpuShares()), this::hasClientLeft);
+  }
+
+  RequestBudget budget() {
+    return budget;
+  }
+
+  private boolean hasClientLeft() {
+    return !connection.isOpen()
+        && body.nanosSinceEnd(System.nanoTime()).orElse(0) > HALF_CLOSED_TIME.toNanos();
   }
 
   /**
@@ -112,7 +132,7 @@ public final class Exchange {
     inner.replace(newTarget, newHeaders, ByteSource.of(new byte[0]), UnaryOperator.identity());
     inner.recording = Optional.of(response);
     try {
-      service.serve(inner);
+      inner.budget.run(() -> service.serve(inner));
     } finally {
       connection.memory().release(inner.reservedBytes);
     }
@@ -231,23 +251,34 @@ public final class Exchange {
     return source;
   }
 
-  /** Charges the memory of this request to an authenticated user. */
+  /** Charges the memory and CPU time of this request to an authenticated user. */
   public void chargeToUser(String account, String user) {
     connection.memory().chargeToUser(account, user);
+    budget.chargeTo(new ClientId(account, user));
   }
 
-  /** Charges the memory of this request to the client's address. */
+  /** Charges the memory and CPU time of this request to the client's address. */
   public void chargeToAddress() {
     connection.memory().chargeToAddress(origin.client());
+    // All strangers together get the turns of one account.
+    budget.chargeTo(new ClientId("", clientAddress().map(InetAddress::getHostAddress).orElse("")));
   }
 
   /**
-   * Reserves the memory that serving any request needs.
+   * Reserves the memory and the CPU time that serving any request needs.
    *
-   * @return false if the client's limit does not allow it
+   * @return false if the client's limit does not allow it, or if the client has left
    */
   public boolean admit() {
-    return reserve(REQUEST_BYTES + 2L * headBytes);
+    if (hasClientLeft() || !reserve(REQUEST_BYTES + 2L * headBytes)) {
+      return false;
+    }
+    try {
+      budget.spendOnParsing(headBytes);
+      return true;
+    } catch (S3Exception _) {
+      return false;
+    }
   }
 
   /**

@@ -78,6 +78,7 @@ public final class HttpServer {
   private final int maxConnections;
   private final HttpService service;
   private final ClientMemory memory;
+  private final CpuShares cpuShares = new CpuShares(Runtime.getRuntime().availableProcessors());
   private final TrustedProxies proxies;
   private final Optional<ServerCertificates> certificates;
   private final EventLoopGroup acceptor;
@@ -283,6 +284,10 @@ public final class HttpServer {
     return memory;
   }
 
+  CpuShares cpuShares() {
+    return cpuShares;
+  }
+
   TrustedProxies proxies() {
     return proxies;
   }
@@ -402,7 +407,7 @@ public final class HttpServer {
 
   void serve(Exchange exchange) {
     serving.incrementAndGet();
-    Thread.ofVirtual().start(() -> service.serve(exchange));
+    Thread.ofVirtual().start(() -> exchange.budget().run(() -> service.serve(exchange)));
   }
 
   void requestDone() {

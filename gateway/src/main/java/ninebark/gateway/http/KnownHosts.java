@@ -2,7 +2,7 @@ package ninebark.gateway.http;
 
 import io.netty.util.NetUtil;
 import java.util.List;
-import java.util.Locale;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The host names under which a client on this machine is believed to have meant this server.
@@ -21,7 +21,7 @@ public record KnownHosts(List<String> names) {
 
   /** Returns true if the host that a request names is known. */
   public boolean include(Exchange exchange) {
-    var authority = exchange.headers().first("host").orElse("").toLowerCase(Locale.ROOT);
+    var authority = Texts.lowerCase(exchange.headers().first("host").orElse(""));
     int colon = authority.lastIndexOf(':');
     var host = colon > authority.lastIndexOf(']') ? authority.substring(0, colon) : authority;
     return host.indexOf('.') < 0

@@ -2,10 +2,10 @@ package ninebark.gateway.http;
 
 import com.google.re2j.Pattern;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 import java.util.stream.Stream;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.Target;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Head of one request, parsed strictly by RFC 9112 without its optional leniencies. Refused are
@@ -184,7 +184,7 @@ record RequestHead(
     }
     boolean keepAlive = http11;
     for (var connection : headers.all("connection")) {
-      for (var token : connection.toLowerCase(Locale.ROOT).split(",", -1)) {
+      for (var token : Texts.lowerCase(connection).split(",", -1)) {
         // An upgrade offer is optional for servers, and this server ignores it.
         if (token.strip().equals("close")) {
           keepAlive = false;

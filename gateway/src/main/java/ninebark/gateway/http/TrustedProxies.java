@@ -7,10 +7,10 @@ import java.net.SocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.IpRange;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The proxies that may state for which client they send a request, in {@code X-Forwarded-For},
@@ -105,7 +105,7 @@ final class TrustedProxies {
   private static Optional<String> parameter(String element, String name) {
     for (var pair : element.split(";", -1)) {
       int equals = pair.indexOf('=');
-      if (equals > 0 && pair.substring(0, equals).strip().toLowerCase(Locale.ROOT).equals(name)) {
+      if (equals > 0 && Texts.lowerCase(pair.substring(0, equals).strip()).equals(name)) {
         var value = pair.substring(equals + 1).strip();
         return Optional.of(
             value.length() > 1 && value.startsWith("\"") && value.endsWith("\"")

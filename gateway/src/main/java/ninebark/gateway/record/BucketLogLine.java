@@ -275,7 +275,7 @@ public record BucketLogLine(
   private static String withoutSecret(String parameter) {
     int equals = parameter.indexOf('=');
     var name = PercentCoding.decodeQuery(parameter.substring(0, Math.max(equals, 0))).orElse("");
-    return SECRETS.contains(name.toLowerCase(Locale.ROOT))
+    return SECRETS.contains(Texts.lowerCase(name))
         ? parameter.substring(0, equals) + "=hidden"
         : parameter;
   }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.http.Exchange;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.protocol.request.Address;
@@ -94,6 +95,7 @@ public record ServiceRequests(
       piece.get(copy);
       body.writeBytes(copy);
     }
+    RequestBudget.current().spendOnParsing(body.size());
     return body.toByteArray();
   }
 

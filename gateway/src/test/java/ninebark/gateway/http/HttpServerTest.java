@@ -21,9 +21,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import ninebark.gateway.http.message.Headers;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -471,5 +473,27 @@ class HttpServerTest {
     client.getOutputStream().write("GET / HTTP/1.1\r\nx: ".getBytes(StandardCharsets.US_ASCII));
     client.getOutputStream().write(new byte[20_000]);
     assertThatThrownBy(() -> head(client)).isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void work_ends_when_its_client_has_left() throws Exception {
+    var isWorking = new AtomicBoolean();
+    start(
+        config(10, LONG, LONG),
+        _ -> {
+          isWorking.set(true);
+          try {
+            RequestBudget.current().spend(Long.MAX_VALUE);
+          } finally {
+            isWorking.set(false);
+          }
+        });
+    var socket = connect();
+    request(socket);
+    Waiting.await(isWorking::get);
+
+    socket.close();
+
+    Waiting.await(() -> !isWorking.get());
   }
 }

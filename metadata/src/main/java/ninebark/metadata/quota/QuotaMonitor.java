@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Bucket;
@@ -21,6 +20,7 @@ import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.metrics.GaugeTable;
+import ninebark.storagenode.text.Texts;
 
 /** Measures the use of all quotas every half minute, for metrics and status. Threads: safe. */
 public final class QuotaMonitor implements Worker.Owner, AutoCloseable {
@@ -64,7 +64,7 @@ public final class QuotaMonitor implements Worker.Owner, AutoCloseable {
     newest = measure();
     Map<Tags, Double> rows = new HashMap<>();
     for (var one : newest) {
-      var scope = one.scope().name().toLowerCase(Locale.ROOT);
+      var scope = Texts.lowerCase(one.scope().name());
       rows.put(Tags.of("scope", scope).and("name", one.name()), one.usedRatio());
     }
     ratios.replace(rows);

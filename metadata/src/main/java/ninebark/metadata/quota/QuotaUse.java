@@ -1,12 +1,12 @@
 package ninebark.metadata.quota;
 
-import java.util.Locale;
 import java.util.Optional;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.AccountUse;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The use and the quota of a bucket or account.
@@ -35,7 +35,7 @@ public record QuotaUse(
 
   /** Returns a text such as {@code bucket photos}. */
   public String label() {
-    return scope.name().toLowerCase(Locale.ROOT) + " " + name;
+    return Texts.lowerCase(scope.name()) + " " + name;
   }
 
   /** Returns the used part of the quota; the larger one if there are limits for both. */

@@ -9,13 +9,13 @@ import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import ninebark.metadata.Command;
 import ninebark.metadata.Query;
+import ninebark.storagenode.text.Texts;
 
 /** Metrics of the index. Threads: safe. */
 public final class IndexMetrics {
@@ -110,10 +110,8 @@ public final class IndexMetrics {
   }
 
   private static String name(Class<?> type) {
-    return Pattern.compile("([a-z])([A-Z])")
-        .matcher(type.getSimpleName())
-        .replaceAll("$1_$2")
-        .toLowerCase(Locale.ROOT);
+    return Texts.lowerCase(
+        Pattern.compile("([a-z])([A-Z])").matcher(type.getSimpleName()).replaceAll("$1_$2"));
   }
 
   public void packed(int count, int bytes) {

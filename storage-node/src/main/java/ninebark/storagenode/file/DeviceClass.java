@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Locale;
+import ninebark.storagenode.text.Texts;
 
 /** The kind of device that a folder is on. */
 public enum DeviceClass {
@@ -37,7 +37,7 @@ public enum DeviceClass {
 
   /** Returns the name in the configuration and in the cluster map. */
   public String label() {
-    return name().toLowerCase(Locale.ROOT);
+    return Texts.lowerCase(name());
   }
 
   /** Returns true if a label is one that disks get without configuration. */

@@ -4,9 +4,9 @@ import com.google.re2j.Pattern;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The physical drives below a file system. Folders of one machine fail together if their hardware
@@ -33,7 +33,7 @@ public record Hardware(List<String> names, Basis basis, boolean isMirror) {
     MISDECLARED;
 
     private String suffix() {
-      return this == DETECTED ? "" : "; " + name().toLowerCase(Locale.ROOT);
+      return this == DETECTED ? "" : "; " + Texts.lowerCase(name());
     }
   }
 

@@ -5,11 +5,11 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The lack of a resource that files need. Unlike a fault, it says nothing about the drive, and it
@@ -53,7 +53,7 @@ public enum Shortage {
   public static Optional<Shortage> of(Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
         .limit(MAX_CAUSES)
-        .map(cause -> Failures.describe(cause).toLowerCase(Locale.ROOT))
+        .map(cause -> Texts.lowerCase(Failures.describe(cause)))
         .flatMap(text -> Stream.of(values()).filter(kind -> text.contains(kind.message)))
         .findFirst();
   }

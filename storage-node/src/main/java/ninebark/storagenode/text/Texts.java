@@ -2,8 +2,10 @@ package ninebark.storagenode.text;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
+import java.util.Locale;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -78,6 +80,48 @@ public final class Texts {
     return end < 0 ? text : text.substring(0, end);
   }
 
+  /**
+   * Converts to lower case, in any locale. Java's own method takes quadratic time for some letters:
+   * a second for 10,000 times the Greek capital sigma.
+   */
+  public static String lowerCase(String text) {
+    if (isAscii(text)) {
+      return text.toLowerCase(Locale.ROOT);
+    }
+    var result = new StringBuilder(text.length());
+    for (int at = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
+      int c = text.codePointAt(at);
+      if (c == 'Σ') {
+        boolean endsWord =
+            at > 0
+                && Character.isLetter(text.codePointBefore(at))
+                && (at + 1 == text.length() || !Character.isLetter(text.codePointAt(at + 1)));
+        result.append(endsWord ? 'ς' : 'σ');
+      } else {
+        result.append(Character.toString(c).toLowerCase(Locale.ROOT));
+      }
+    }
+    return result.toString();
+  }
+
+  /** Converts to upper case, in any locale. Java's own method takes quadratic time for ß. */
+  public static String upperCase(String text) {
+    return isAscii(text)
+        ? text.toUpperCase(Locale.ROOT)
+        : text.codePoints()
+            .mapToObj(c -> Character.toString(c).toUpperCase(Locale.ROOT))
+            .collect(Collectors.joining());
+  }
+
+  private static boolean isAscii(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) > 127) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Replaces each control character by a question mark. */
   public static String withoutControls(String text) {
     return replace(text, Character::isISOControl, '?');
@@ -98,11 +142,12 @@ public final class Texts {
   /** Replaces each match by the literal text that a function returns for it. */
   public static String replace(String text, Pattern pattern, UnaryOperator<String> replacement) {
     var result = new StringBuilder(text.length());
-    int end = 0;
-    for (var match = pattern.matcher(text); match.find(); end = match.end()) {
-      result.append(text, end, match.start()).append(replacement.apply(match.group()));
+    int copiedChars = 0;
+    for (var match = pattern.matcher(text); match.find(); copiedChars = match.end()) {
+      int end = match.start();
+      result.append(text, copiedChars, end).append(replacement.apply(match.group()));
     }
-    return result.append(text, end, text.length()).toString();
+    return result.append(text, copiedChars, text.length()).toString();
   }
 
   /** Returns the matches. Each element is valid only until the stream takes the next one. */

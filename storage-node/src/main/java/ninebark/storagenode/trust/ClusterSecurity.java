@@ -2,7 +2,6 @@ package ninebark.storagenode.trust;
 
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.Set;
@@ -45,7 +44,7 @@ public sealed interface ClusterSecurity {
   }
 
   private static void checkLoopback(InetSocketAddress address) throws IOException {
-    if (!InetAddress.getByName(address.getHostString()).isLoopbackAddress()) {
+    if (!HostNames.resolve(address).getAddress().isLoopbackAddress()) {
       throw new IOException(
           address + ": expected a loopback address, since there are no certificates");
     }

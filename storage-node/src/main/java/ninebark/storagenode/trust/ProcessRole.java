@@ -1,10 +1,10 @@
 package ninebark.storagenode.trust;
 
 import java.util.Arrays;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import ninebark.storagenode.text.Texts;
 
 /** The role of a process in the cluster. */
 public enum ProcessRole {
@@ -18,7 +18,7 @@ public enum ProcessRole {
   public static final Set<ProcessRole> ALL = Set.of(values());
 
   public String label() {
-    return name().toLowerCase(Locale.ROOT);
+    return Texts.lowerCase(name());
   }
 
   public static Optional<ProcessRole> parse(String label) {

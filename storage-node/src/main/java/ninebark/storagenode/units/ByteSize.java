@@ -3,6 +3,7 @@ package ninebark.storagenode.units;
 import com.google.re2j.Pattern;
 import java.math.BigDecimal;
 import java.util.Locale;
+import ninebark.storagenode.text.Texts;
 
 /**
  * A number of bytes, written {@code 4096}, {@code 4KiB}, {@code 1.5 MiB} or {@code 64 MB} in
@@ -25,7 +26,7 @@ public record ByteSize(long bytes) {
    * user.
    */
   public static ByteSize parse(String text) {
-    var form = FORM.matcher(text.strip().toLowerCase(Locale.ROOT));
+    var form = FORM.matcher(Texts.lowerCase(text.strip()));
     if (!form.matches()) {
       throw invalid(text);
     }

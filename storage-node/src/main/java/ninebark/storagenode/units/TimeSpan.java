@@ -3,6 +3,7 @@ package ninebark.storagenode.units;
 import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.util.Locale;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Durations as text, in configuration files and on the command line: {@code 500ms}, {@code 30 s},
@@ -16,7 +17,7 @@ public final class TimeSpan {
 
   /** Reads a duration, without a unit in seconds. An exception has a message for the user. */
   public static Duration parse(String text) {
-    var input = text.strip().toLowerCase(Locale.ROOT);
+    var input = Texts.lowerCase(text.strip());
     var pieces = PIECE.matcher(input);
     double nanos = 0;
     int at = 0;

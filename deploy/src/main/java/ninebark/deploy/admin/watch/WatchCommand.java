@@ -22,6 +22,7 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.protocol.document.S3Event;
+import ninebark.storagenode.failure.Backoff;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine;
@@ -122,7 +123,7 @@ public final class WatchCommand implements Callable<Integer> {
           throw lost;
         }
       }
-      Thread.sleep(RETRY);
+      Thread.sleep(Backoff.withJitter(RETRY));
     }
   }
 

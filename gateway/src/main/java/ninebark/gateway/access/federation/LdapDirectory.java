@@ -20,7 +20,6 @@ import java.nio.file.Files;
 import java.security.GeneralSecurityException;
 import java.text.Normalizer;
 import java.util.Arrays;
-import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
@@ -29,6 +28,7 @@ import javax.net.ssl.X509TrustManager;
 import ninebark.gateway.access.federation.LoginException.Reason;
 import ninebark.gateway.http.client.AddressRule;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.trust.AuthorityTrust;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +41,7 @@ public final class LdapDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(LdapDirectory.class);
 
   private static final int TIMEOUT_MILLIS = 10_000;
+  private static final int MAX_TYPED_CHARS = 256;
   private static final int MAX_GROUPS = 1_000;
   private static final int MAX_MESSAGE_BYTES = 1 << 20;
 
@@ -84,6 +85,10 @@ public final class LdapDirectory {
 
   /** Returns the user with this name and password. */
   public User login(String typedName, String password) throws LoginException {
+    // Normalizing takes quadratic time for a run of accents.
+    if (typedName.length() > MAX_TYPED_CHARS) {
+      throw wrongPassword();
+    }
     var name = normalized(typedName);
     // Servers accept an empty password as an anonymous login.
     if (!isLegalName(name) || password.isEmpty()) {
@@ -98,7 +103,7 @@ public final class LdapDirectory {
       var login = config.user().replace("%s", config.hasUserDn() ? escaped(name) : name);
       connection.bind(login, password);
       var user = config.hasUserDn() ? login : findUser(connection, login);
-      return new User(name.toLowerCase(Locale.ROOT), groups(connection, user, name));
+      return new User(Texts.lowerCase(name), groups(connection, user, name));
     } catch (LDAPException failed) {
       if (failed.getResultCode().equals(ResultCode.INVALID_CREDENTIALS)) {
         throw wrongPassword();
@@ -191,13 +196,13 @@ public final class LdapDirectory {
                 Filter.createEqualityFilter("uniqueMember", user),
                 Filter.createEqualityFilter("memberUid", name),
                 // This attribute distinguishes upper and lower case, but logins do not.
-                Filter.createEqualityFilter("memberUid", name.toLowerCase(Locale.ROOT))),
+                Filter.createEqualityFilter("memberUid", Texts.lowerCase(name))),
             "cn");
     request.setSizeLimit(MAX_GROUPS);
     var groups = new TreeSet<String>();
     for (var entry : connection.search(request).getSearchEntries()) {
       if (entry.hasAttribute("cn")) {
-        groups.add(entry.getAttributeValue("cn").toLowerCase(Locale.ROOT));
+        groups.add(Texts.lowerCase(entry.getAttributeValue("cn")));
       }
     }
     return groups;

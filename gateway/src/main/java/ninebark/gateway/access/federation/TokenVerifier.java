@@ -19,11 +19,11 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import ninebark.gateway.access.federation.LoginException.Reason;
 import ninebark.gateway.http.client.AddressRule;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Verifies tokens of OpenID Connect providers. The keys of a provider are cached, and fetched again
@@ -173,7 +173,7 @@ public final class TokenVerifier {
             (name, value) -> {
               var values = values(value);
               if (!values.isEmpty()) {
-                claims.put(name.toLowerCase(Locale.ROOT), values);
+                claims.put(Texts.lowerCase(name), values);
               }
             });
     // Last, so that no claim in other letters can replace them.

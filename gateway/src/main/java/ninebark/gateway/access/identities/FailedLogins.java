@@ -5,11 +5,11 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HexFormat;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.gateway.access.federation.LdapDirectory;
 import ninebark.gateway.access.federation.LoginException;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Slows down the search for the password of one user from one address, at every entrance that takes
@@ -75,7 +75,7 @@ public final class FailedLogins {
   /** All spellings that a directory takes for the same user share one count. */
   private static Source source(Optional<InetAddress> client, String name) {
     var address = client.map(InetAddress::getAddress).orElse(new byte[0]);
-    var user = LdapDirectory.normalized(name).toUpperCase(Locale.ROOT).toLowerCase(Locale.ROOT);
+    var user = Texts.lowerCase(Texts.upperCase(LdapDirectory.normalized(name)));
     return new Source(
         HexFormat.of().formatHex(address, 0, Math.min(address.length, NETWORK_BYTES)),
         user.substring(0, Math.min(user.length(), MAX_NAME_LENGTH)));

@@ -4,7 +4,6 @@ import java.net.InetAddress;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -22,6 +21,8 @@ import ninebark.gateway.access.principal.KeyHolder;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.message.QueryParameters;
+import ninebark.storagenode.ClientId;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Identifies the principals of unsigned requests to STS: by a token of a registered identity
@@ -98,11 +99,17 @@ public final class FederatedLogin {
         identities.provider(identities.accounts().owner().id().number(), issuer).isPresent()
             ? AddressRule.DECLARED
             : AddressRule.PUBLIC;
+    // Anybody can ask for this, but the account has chosen the host, so its share resolves the
+    // name.
     var verified =
-        verifier.verify(
-            new OpenIdProvider(provider.url, provider.clientIds, provider.thumbprints, addresses),
-            token,
-            now);
+        ScopedValue.where(ClientId.CURRENT, new ClientId(account.id().value(), ""))
+            .call(
+                () ->
+                    verifier.verify(
+                        new OpenIdProvider(
+                            provider.url, provider.clientIds, provider.thumbprints, addresses),
+                        token,
+                        now));
     return new Principal.Authenticated(
         account.id(),
         account.displayName(),
@@ -151,7 +158,7 @@ public final class FederatedLogin {
   /** Returns the claims by their condition keys, such as {@code login.example.org/staff:sub}. */
   private static Map<String, List<String>> conditionKeys(
       IamResource.Provider provider, VerifiedToken token) {
-    var prefix = provider.name.toLowerCase(Locale.ROOT) + ":";
+    var prefix = Texts.lowerCase(provider.name) + ":";
     var keys = new HashMap<String, List<String>>();
     token.claims().forEach((name, values) -> keys.put(prefix + name, values));
     return keys;

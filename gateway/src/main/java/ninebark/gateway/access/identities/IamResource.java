@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -64,7 +63,7 @@ public abstract sealed class IamResource {
     }
 
     String lowerCase() {
-      return label.toLowerCase(Locale.ROOT);
+      return Texts.lowerCase(label);
     }
   }
 

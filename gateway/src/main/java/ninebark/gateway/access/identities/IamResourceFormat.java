@@ -2,7 +2,7 @@ package ninebark.gateway.access.identities;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
-import java.util.Locale;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -23,7 +23,7 @@ public final class IamResourceFormat {
 
   /** Returns the name of an identity in the index. */
   public static String rowName(String account, IamResource.Kind kind, String name) {
-    return prefix(account, kind) + name.toLowerCase(Locale.ROOT);
+    return prefix(account, kind) + Texts.lowerCase(name);
   }
 
   /** Returns the number of the account that has a row. */
@@ -50,7 +50,7 @@ public final class IamResourceFormat {
   }
 
   static IamResource.Kind kindOf(String rowName) {
-    return IamResource.Kind.valueOf(rowName.split("/", 3)[1].toUpperCase(Locale.ROOT));
+    return IamResource.Kind.valueOf(Texts.upperCase(rowName.split("/", 3)[1]));
   }
 
   /** Decodes the document of a row. */

@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.access.identities.IamResource.IamIdentity;
 import ninebark.gateway.access.policy.ConditionValues;
+import ninebark.storagenode.text.Texts;
 
 /**
  * A requested IAM action on one identity, with its condition keys. Immutable.
@@ -47,7 +47,7 @@ public record IdentityAccess(String action, String resource, Map<String, List<St
     tags.forEach(
         (key, value) ->
             values
-                .computeIfAbsent(prefix + key.toLowerCase(Locale.ROOT), _ -> new ArrayList<>())
+                .computeIfAbsent(prefix + Texts.lowerCase(key), _ -> new ArrayList<>())
                 .add(value));
   }
 

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -27,6 +26,7 @@ import ninebark.gateway.access.policy.Permissions.Limit;
 import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.access.policy.PolicyKind;
 import ninebark.metadata.Query;
+import ninebark.storagenode.text.Texts;
 import org.pcollections.HashTreePMap;
 import org.pcollections.HashTreePSet;
 import org.pcollections.PMap;
@@ -302,7 +302,7 @@ public final class IdentitySnapshot {
                         + "/"
                         + fields[5].substring(0, end)
                         + "/"
-                        + fields[5].substring(name + 1).toLowerCase(Locale.ROOT)))
+                        + Texts.lowerCase(fields[5].substring(name + 1))))
         .filter(found -> found.arn(fields[4]).equals(arn));
   }
 

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -18,6 +17,7 @@ import ninebark.gateway.access.identities.IamResource.User;
 import ninebark.gateway.access.identities.IamResource.UserKey;
 import ninebark.gateway.access.identities.IdentityImport.Refusal;
 import ninebark.gateway.access.policy.PolicyKind;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Adds the identities of an import to a draft. An identity that refers to a refused one is refused
@@ -161,7 +161,7 @@ final class ImportedIdentities {
       if (!groups.contains(group)) {
         throw IamException.noSuchEntity("needs group " + group + ", which is not imported");
       }
-      user.groups.add(group.toLowerCase(Locale.ROOT));
+      user.groups.add(Texts.lowerCase(group));
     }
     for (var key : imported.keys()) {
       var problem = problem(key);

@@ -23,6 +23,7 @@ sealed interface Condition {
   default boolean isMet(ConditionValues request, boolean ifUndecidable) {
     if (request.isUnknown(key())) {
       var assumption = assumption();
+      request.spend(100L + assumption.ifTrue().length());
       return request.assume(assumption) != isNegation();
     }
     return holds(request, ifUndecidable);
@@ -134,6 +135,8 @@ sealed interface Condition {
       }
       int satisfied = 0;
       for (var value : values) {
+        // Parsing the value, and comparing it with each number, date or address.
+        request.spend(8L * (value.length() + this.values.size()));
         switch (comparison.compare(value, request)) {
           case MATCH -> satisfied += isNegated ? 0 : 1;
           case MISMATCH -> satisfied += isNegated ? 1 : 0;

@@ -3,7 +3,6 @@ package ninebark.gateway.access.policy;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -19,6 +18,7 @@ import ninebark.gateway.access.policy.Condition.Quantifier;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.IpRange;
+import ninebark.storagenode.text.Texts;
 
 /** Compiles conditions. Unknown operators and malformed values are refused. */
 record ConditionCompiler(String key, List<String> values, boolean variables) {
@@ -36,7 +36,7 @@ record ConditionCompiler(String key, List<String> values, boolean variables) {
   static Condition compile(String operator, String key, List<String> values, boolean variables) {
     var compiler = new ConditionCompiler(key, values, variables);
     ConditionKeyNames.require(key);
-    var name = key.toLowerCase(Locale.ROOT);
+    var name = Texts.lowerCase(key);
     if (operator.equals("Null")) {
       return new Condition.Presence(name, Set.copyOf(compiler.all(Booleans::parse)));
     }
@@ -97,7 +97,7 @@ record ConditionCompiler(String key, List<String> values, boolean variables) {
               // A text that the key never has, such as a range of addresses, would void a Deny.
               var fixed =
                   comparison == PolicyText.Comparison.EQUAL_IGNORING_CASE
-                      ? value.toLowerCase(Locale.ROOT)
+                      ? Texts.lowerCase(value)
                       : value;
               return Optional.of(text)
                   .filter(_ -> !text.isFixed() || ConditionKeyNames.canHave(key, fixed));

@@ -2,7 +2,6 @@ package ninebark.gateway.access.policy;
 
 import com.google.re2j.Pattern;
 import java.util.Arrays;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -11,6 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The names of all condition keys that this store supplies. A key without a value voids a
@@ -67,7 +67,7 @@ public final class ConditionKeyNames {
   private ConditionKeyNames() {}
 
   private static String lower(String name) {
-    return name.toLowerCase(Locale.ROOT);
+    return Texts.lowerCase(name);
   }
 
   /** Returns the name of a key as users write it; empty if the store never supplies such a key. */

@@ -28,4 +28,9 @@ public interface ConditionValues {
   default boolean assume(Assumption assumption) {
     throw new IllegalStateException("all values are known: " + assumption);
   }
+
+  /**
+   * Counts steps of the evaluation. {@link Policy} lets that end an evaluation that is too long.
+   */
+  default void spend(long steps) {}
 }

@@ -338,13 +338,14 @@ public final class MinioPolicy {
   }
 
   private static void addResources(List<String> resources, ArrayNode to) {
+    var given = new HashSet<>(resources);
     for (var resource : resources) {
       if (!hasKnownVariables(resource)) {
         continue;
       }
       to.add(resource);
       var bucket = WHOLE_BUCKET.matcher(resource);
-      if (bucket.matches() && !resources.contains(bucket.group(1))) {
+      if (bucket.matches() && !given.contains(bucket.group(1))) {
         to.add(bucket.group(1));
       }
     }

@@ -1,11 +1,16 @@
 package ninebark.gateway.access.policy;
 
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.protocol.document.DocumentKind;
@@ -34,6 +39,16 @@ public record Policy(List<Statement> statements) {
   public static final int MAX_BYTES = 20 * 1024;
 
   private static final String ARN = "arn:aws:s3:::";
+
+  private static final long STEPS_PER_STATEMENT = 20;
+  private static final long STEPS_PER_EXPLANATION = 100;
+
+  /** For finding the actions that a pattern selects, or whether an action has a condition key. */
+  private static final long STEPS_PER_LOOK_UP = 1_000;
+
+  /** Follows the id of the statement at which the evaluation has ended. */
+  private static final String OVER_BUDGET =
+      " (counts as a Deny, because comparing it with this request exceeds the budget of steps)";
 
   /**
    * Parses a policy.
@@ -153,6 +168,7 @@ public record Policy(List<Statement> statements) {
     }
 
     Match match(Caller caller, String action, String resource, ConditionValues request) {
+      request.spend(STEPS_PER_STATEMENT);
       var match = principals.match(caller);
       // Most statements of large policies differ in the resource.
       return match != Match.NONE
@@ -233,15 +249,23 @@ public record Policy(List<Statement> statements) {
   }
 
   /**
-   * Evaluates the policy. A statement that denies access overrides all that allow it.
+   * Evaluates the policy. A statement that denies access overrides all that allow it, and so does
+   * an evaluation that exceeds the {@link RequestBudget}.
    *
    * @param resource the ARN
    * @param request the values of condition keys and policy variables
    */
   public Decision evaluate(Caller caller, String action, String resource, ConditionValues request) {
+    var counted = CountedValues.of(request, resource);
     var closest = Match.NONE;
     for (var statement : statements) {
-      var match = statement.match(caller, action, resource, request);
+      Match match;
+      try {
+        match = statement.match(caller, action, resource, counted);
+      } catch (RequestBudget.ExceededException _) {
+        // Any of the remaining statements might deny the request.
+        return new Decision.ExplicitDeny(statement.id() + OVER_BUDGET);
+      }
       if (match != Match.NONE && statement.effect() == Effect.DENY) {
         return new Decision.ExplicitDeny(statement.id());
       }
@@ -316,9 +340,52 @@ public record Policy(List<Statement> statements) {
   /** Returns for each statement whether it applies to an access request, and why not. */
   public List<StatementResult> explain(
       Caller caller, String action, String resource, ConditionValues request) {
-    return statements.stream()
-        .map(statement -> statement.explain(caller, action, resource, request))
-        .toList();
+    var counted = CountedValues.of(request, resource);
+    var results = new ArrayList<StatementResult>();
+    for (var statement : statements) {
+      try {
+        counted.spend(STEPS_PER_EXPLANATION);
+        results.add(statement.explain(caller, action, resource, counted));
+      } catch (RequestBudget.ExceededException _) {
+        results.add(new StatementResult(statement.id() + OVER_BUDGET, true, Optional.empty()));
+        break;
+      }
+    }
+    return List.copyOf(results);
+  }
+
+  /** The values of a request, with the budget on which the evaluation of a policy draws. */
+  private record CountedValues(ConditionValues values, RequestBudget budget)
+      implements ConditionValues {
+    /**
+     * One request may need a thousand decisions. So each adds what a policy of the largest size
+     * needs for ordinary conditions, and to pass over the resource once for each of its patterns.
+     */
+    static CountedValues of(ConditionValues values, String resource) {
+      var budget = RequestBudget.current();
+      budget.allowMatching(50_000 + 1_024L * resource.length());
+      return new CountedValues(values, budget);
+    }
+
+    @Override
+    public List<String> of(String key) {
+      return values.of(key);
+    }
+
+    @Override
+    public boolean isUnknown(String key) {
+      return values.isUnknown(key);
+    }
+
+    @Override
+    public boolean assume(Assumption assumption) {
+      return values.assume(assumption);
+    }
+
+    @Override
+    public void spend(long steps) {
+      budget.spendOnMatching(steps);
+    }
   }
 
   /**
@@ -345,7 +412,23 @@ public record Policy(List<Statement> statements) {
   public void validate(
       String bucket, Predicate<String> exists, BiPredicate<String, String> hasKey) {
     validatePrincipals(exists);
+    // Each action of a statement is combined with each of its conditions.
+    var budget = RequestBudget.current();
+    var answers = new HashMap<String, Map<String, Boolean>>();
+    BiPredicate<String, String> remembered =
+        (action, key) -> {
+          budget.spend(10);
+          return answers
+              .computeIfAbsent(key, _ -> new HashMap<>())
+              .computeIfAbsent(
+                  action,
+                  _ -> {
+                    budget.spend(STEPS_PER_LOOK_UP);
+                    return hasKey.test(action, key);
+                  });
+        };
     for (var statement : statements) {
+      budget.spend(STEPS_PER_LOOK_UP * statement.actions().patterns().size());
       for (var resource : statement.resources().patterns()) {
         if (!isIn(bucket, resource.source())) {
           throw S3Error.MALFORMED_POLICY
@@ -353,7 +436,7 @@ public record Policy(List<Statement> statements) {
               .with("Detail", resource.source());
         }
       }
-      checkActions(bucket, statement, hasKey);
+      checkActions(bucket, statement, remembered);
     }
   }
 
@@ -408,7 +491,11 @@ public record Policy(List<Statement> statements) {
     var resources = statement.resources().patterns().stream().map(PolicyText::widest).toList();
     boolean bucketItself = resources.stream().anyMatch(pattern -> pattern.matches(arn));
     boolean objects = resources.stream().anyMatch(pattern -> pattern.mayStartWith(arn + "/"));
+    var checked = new HashSet<String>();
     for (var action : statement.actions().patterns()) {
+      if (!checked.add(action.source())) {
+        continue;
+      }
       var pattern = action.widest();
       var selected =
           Stream.concat(

@@ -5,7 +5,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.gateway.access.policy.Policy.Effect;
@@ -14,6 +13,7 @@ import ninebark.gateway.access.policy.Policy.Selection;
 import ninebark.gateway.access.policy.Policy.Statement;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
@@ -338,7 +338,7 @@ final class PolicyFormat {
   private static String string(JsonNode node, String name) {
     var found = required(node, name);
     if (!found.isString()) {
-      throw malformed("The field " + name.toLowerCase(Locale.ROOT) + " must be a string");
+      throw malformed("The field " + Texts.lowerCase(name) + " must be a string");
     }
     return found.stringValue();
   }

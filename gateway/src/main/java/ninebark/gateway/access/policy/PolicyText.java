@@ -4,10 +4,10 @@ import com.google.re2j.Pattern;
 import java.nio.CharBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
+import ninebark.storagenode.text.Texts;
 
 /**
  * A text of a policy that is compared with a text of the request. It may contain wildcards and
@@ -19,6 +19,11 @@ import ninebark.gateway.http.error.S3Exception;
  */
 final class PolicyText {
   private static final String START = "${";
+
+  private static final long STEPS_PER_PART = 16;
+
+  /** For each character of a resolved text. This also limits that text to a few megabytes. */
+  private static final long STEPS_PER_COPY = 8;
 
   /** A key, and optionally a default value in single quotes. */
   private static final Pattern VARIABLE =
@@ -99,7 +104,7 @@ final class PolicyText {
           .because("Policy has an invalid policy variable")
           .with("Detail", source);
     }
-    var key = variable.group(1).toLowerCase(Locale.ROOT);
+    var key = Texts.lowerCase(variable.group(1));
     ConditionKeyNames.require(variable.group(1));
     if (ConditionKeyNames.hasSeveralValues(key)) {
       throw S3Error.MALFORMED_POLICY
@@ -116,6 +121,7 @@ final class PolicyText {
     for (var part : parts) {
       switch (part) {
         case Part.Text(var text, var isPattern) -> {
+          request.spend(STEPS_PER_PART + STEPS_PER_COPY * text.length());
           if (isPattern) {
             resolved.pattern(text);
           } else {
@@ -123,11 +129,14 @@ final class PolicyText {
           }
         }
         case Part.Variable(var key, var fallback) -> {
+          request.spend(STEPS_PER_PART);
           var values = request.of(key);
           if (values.size() > 1 || (values.isEmpty() && fallback.isEmpty())) {
             return Optional.empty();
           }
-          resolved.literal(values.isEmpty() ? fallback.get() : values.getFirst());
+          var value = values.isEmpty() ? fallback.get() : values.getFirst();
+          request.spend(STEPS_PER_COPY * value.length());
+          resolved.literal(value);
         }
       }
     }
@@ -137,10 +146,10 @@ final class PolicyText {
   /** Returns true if the subject matches. A text whose variable has no value matches nothing. */
   boolean matches(String subject, ConditionValues request) {
     if (constant.isPresent()) {
-      return constant.get().matches(subject);
+      return constant.get().matches(subject, request::spend);
     }
     var resolved = resolve(request);
-    return resolved.isPresent() && resolved.get().matches(subject);
+    return resolved.isPresent() && resolved.get().matches(subject, request::spend);
   }
 
   /** Returns a pattern that matches at least the subjects that this text can match. */

@@ -1,6 +1,7 @@
 package ninebark.gateway.access.policy;
 
 import java.util.Arrays;
+import java.util.function.LongConsumer;
 
 /**
  * A pattern in which {@code *} matches any characters and {@code ?} matches one. The time to match
@@ -11,6 +12,8 @@ final class Wildcard {
   private static final int ANY = -1;
 
   private static final int ONE = -2;
+
+  private static final int STEPS_PER_PORTION = 4096;
 
   private final int[] pattern;
   private final boolean anyCase;
@@ -82,11 +85,22 @@ final class Wildcard {
     }
   }
 
+  /** Matches a short text of the store's own, such as the name of an action. */
   boolean matches(String subject) {
+    return matches(subject, _ -> {});
+  }
+
+  /**
+   * Matches a text from outside.
+   *
+   * @param budget gets the number of steps in portions, and may end the work with an exception
+   */
+  boolean matches(String subject, LongConsumer budget) {
     int last = prefix.length() - 1;
     // Patterns of one policy often begin alike, so the last character differs most often.
     boolean differs =
         last >= 0 && (subject.length() <= last || code(subject, last) != pattern[last]);
+    budget.accept(differs ? 1 : 1 + prefix.length());
     if (differs || !subject.regionMatches(anyCase, 0, prefix, 0, last + 1)) {
       return false;
     }
@@ -94,13 +108,16 @@ final class Wildcard {
     int in = at;
     int star = -1;
     int resume = 0;
+    int steps = 0;
     while (at < subject.length()) {
+      if (++steps == STEPS_PER_PORTION) {
+        budget.accept(steps);
+        steps = 0;
+      }
       if (in < pattern.length && pattern[in] == ANY) {
-        if (in == pattern.length - 1) {
-          return true;
-        }
         star = in++;
-        resume = at;
+        resume = in == pattern.length ? subject.length() : at;
+        at = resume;
       } else if (in < pattern.length && (pattern[in] == ONE || pattern[in] == code(subject, at))) {
         at++;
         in++;
@@ -110,13 +127,14 @@ final class Wildcard {
         in = star + 1;
         at = ++resume;
       } else {
-        return false;
+        break;
       }
     }
-    while (in < pattern.length && pattern[in] == ANY) {
+    for (; in < pattern.length && pattern[in] == ANY; steps++) {
       in++;
     }
-    return in == pattern.length;
+    budget.accept(steps);
+    return at == subject.length() && in == pattern.length;
   }
 
   private int code(String subject, int index) {

@@ -2,13 +2,13 @@ package ninebark.gateway.access.principal;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.access.policy.Assumption;
 import ninebark.gateway.access.policy.Caller;
 import ninebark.gateway.access.policy.ConditionValues;
 import ninebark.gateway.access.policy.Permissions;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The user, role session or root user who holds the access key of a request. Immutable.
@@ -95,7 +95,7 @@ public record KeyHolder(
   public List<String> tagValues(String key) {
     var tagKey = key.substring(TAG_KEY.length());
     return tags.entrySet().stream()
-        .filter(tag -> tag.getKey().toLowerCase(Locale.ROOT).equals(tagKey))
+        .filter(tag -> Texts.lowerCase(tag.getKey()).equals(tagKey))
         .map(Map.Entry::getValue)
         .toList();
   }

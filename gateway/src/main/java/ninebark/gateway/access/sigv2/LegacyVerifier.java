@@ -9,7 +9,6 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import javax.crypto.Mac;
@@ -226,7 +225,7 @@ public record LegacyVerifier(AccessKeys accessKeys) {
   private static Headers withHoisted(Headers headers, QueryParameters query) {
     var hoisted = Headers.builder();
     for (Parameter parameter : query.all()) {
-      var name = parameter.name().toLowerCase(Locale.ROOT);
+      var name = Texts.lowerCase(parameter.name());
       boolean header =
           name.startsWith("x-amz-") || name.equals("content-md5") || name.equals("content-type");
       if (header && !headers.has(name)) {

@@ -5,13 +5,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.HexFormat;
-import java.util.Locale;
 import java.util.Optional;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.ByteSource;
 import ninebark.gateway.http.message.Headers;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Decodes a body with {@code aws-chunked} framing and checks the signatures of its chunks, if it
@@ -184,7 +184,7 @@ public final class AwsChunkedBody implements ByteSource {
     if (colon < 1) {
       throw malformedTrailer("a trailer has no name");
     }
-    var name = text.substring(0, colon).toLowerCase(Locale.ROOT);
+    var name = Texts.lowerCase(text.substring(0, colon));
     var value = text.substring(colon + 1).strip();
     if (name.equals("x-amz-trailer-signature")) {
       if (signatures.isEmpty()) {

@@ -1,12 +1,12 @@
 package ninebark.gateway.access.sigv4;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The parts of a request that an error may quote.
@@ -65,7 +65,7 @@ public final class ShownRequest {
         sent.all().stream()
             .map(
                 each ->
-                    isCredential(each.name().toLowerCase(Locale.ROOT))
+                    isCredential(Texts.lowerCase(each.name()))
                         ? new QueryParameters.Parameter(each.name(), HIDDEN)
                         : each)
             .toList());

@@ -5,9 +5,9 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -542,6 +542,10 @@ public final class SignatureVerifier {
             presigned, "SignedHeaders contains a name that is not a header name in lower case");
       }
     }
+    // Each repetition would add the header's whole value to the canonical request again.
+    if (new HashSet<>(names).size() < names.size()) {
+      throw malformed(presigned, "SignedHeaders contains a name twice");
+    }
     return new Claim(accessKeyId, scope, amzDate, names, signature, presigned);
   }
 
@@ -625,7 +629,7 @@ public final class SignatureVerifier {
               "x-amz-content-sha256",
               value);
         }
-        yield new PayloadMode.Hashed(value.toLowerCase(Locale.ROOT));
+        yield new PayloadMode.Hashed(Texts.lowerCase(value));
       }
     };
   }

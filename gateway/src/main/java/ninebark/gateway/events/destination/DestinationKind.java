@@ -9,11 +9,11 @@ import static ninebark.gateway.events.destination.DestinationKind.Part.USER;
 
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import ninebark.gateway.http.client.AddressRule;
+import ninebark.storagenode.text.Texts;
 
 /** The kinds of destinations, with the schemes of their addresses and the keys that they know. */
 @SuppressWarnings("ImmutableEnumChecker") // The lists and sets are immutable.
@@ -54,7 +54,7 @@ enum DestinationKind {
     PROPERTIES;
 
     String label() {
-      return this == PATH ? "url, path" : name().toLowerCase(Locale.ROOT);
+      return this == PATH ? "url, path" : Texts.lowerCase(name());
     }
   }
 
@@ -88,7 +88,7 @@ enum DestinationKind {
 
   /** Returns the name at the end of ARNs. */
   String label() {
-    return name().toLowerCase(Locale.ROOT);
+    return Texts.lowerCase(name());
   }
 
   /**

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import ninebark.gateway.events.feed.Slots.Turn;
 import ninebark.metadata.Change;
@@ -23,6 +22,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.failure.Backoff;
 import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -151,7 +151,7 @@ final class Delivery {
     long most = SendingWindow.pauseNanos(failuresInRow);
     failuresInRow++;
     failure = Optional.of(reason);
-    retryNanos = System.nanoTime() + most / 2 + ThreadLocalRandom.current().nextLong(most / 2);
+    retryNanos = System.nanoTime() + Backoff.withJitter(Duration.ofNanos(most)).toNanos();
   }
 
   /** Lets the delay count from now, unless an older change is known. */

@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.function.LongSupplier;
 import ninebark.metadata.Change;
 import ninebark.metadata.ObjectKey;
+import ninebark.storagenode.failure.Backoff;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -307,7 +308,9 @@ final class SendingWindow implements AutoCloseable {
       return;
     }
     refusal.reason = reason;
-    refusal.retryNanos = Optional.of(now + pauseNanos(refusal.attempts));
+    refusal.retryNanos =
+        Optional.of(
+            now + Backoff.withJitter(Duration.ofNanos(pauseNanos(refusal.attempts))).toNanos());
     refusal.attempts++;
     if (refusal.attempts == 1 && ++refusedInRow > MAX_REFUSED) {
       fail(reason);

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import ninebark.gateway.http.message.IpRange;
+import ninebark.storagenode.trust.HostNames;
 
 /**
  * The addresses that a connection may reach, by the person who has chosen its host. Every
@@ -73,9 +74,9 @@ public enum AddressRule {
    * @throws IOException if any of its addresses is not allowed
    */
   public InetAddress resolve(String host) throws IOException {
-    InetAddress[] addresses;
+    List<InetAddress> addresses;
     try {
-      addresses = InetAddress.getAllByName(host);
+      addresses = HostNames.addresses(host);
     } catch (UnknownHostException unknown) {
       var named = new UnknownHostException("unknown host " + host);
       named.initCause(unknown);
@@ -93,7 +94,7 @@ public enum AddressRule {
         throw new IOException(host + ": found a local or private address, expected a public one");
       }
     }
-    return addresses[0];
+    return addresses.getFirst();
   }
 
   private static boolean isIn(List<IpRange> ranges, byte[] address) {

@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The headers of an HTTP message in their original order. Names are lower case; each char of a
@@ -126,7 +126,7 @@ public final class Headers {
       for (int i = 0; i < name.length(); i++) {
         char c = name.charAt(i);
         if (c >= 'A' && c <= 'Z') {
-          return name.toLowerCase(Locale.ROOT);
+          return Texts.lowerCase(name);
         }
       }
       return name;

@@ -6,7 +6,6 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -19,7 +18,7 @@ public final class XmlValues {
   private XmlValues() {}
 
   public static Optional<Boolean> flag(String text) {
-    return switch (text.strip().toLowerCase(Locale.ROOT)) {
+    return switch (Texts.lowerCase(text.strip())) {
       case "true", "1" -> Optional.of(true);
       case "false", "0" -> Optional.of(false);
       default -> Optional.empty();

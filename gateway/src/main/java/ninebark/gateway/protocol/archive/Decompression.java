@@ -8,12 +8,15 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.ByteSource;
 
 /** Detects and removes the compression of an archive: gzip, Snappy, or S2, which extends Snappy. */
 public final class Decompression {
   private static final int BUFFER_BYTES = 64 * 1024;
+
+  private static final int BYTES_PER_STEP = 4;
 
   private Decompression() {}
 
@@ -101,6 +104,7 @@ public final class Decompression {
       try {
         int count = in.read(into, offset, length);
         remaining -= Math.max(count, 0);
+        RequestBudget.current().spend(Math.max(count, 0) / BYTES_PER_STEP);
         if (remaining < 0) {
           Arrays.fill(into, offset, offset + count, (byte) 0);
           throw TarReader.invalid("it is larger than the largest upload when it is decompressed");

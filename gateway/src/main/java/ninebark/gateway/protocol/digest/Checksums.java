@@ -5,7 +5,6 @@ import java.util.Base64;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.erasure.checksum.Crc;
@@ -13,6 +12,7 @@ import ninebark.gateway.http.error.S3Error;
 import ninebark.metadata.Checksum;
 import ninebark.metadata.Checksum.Algorithm;
 import ninebark.metadata.PartInfo;
+import ninebark.storagenode.text.Texts;
 
 /** Names, formats and combination rules of S3's checksums. Pure. */
 public final class Checksums {
@@ -23,7 +23,7 @@ public final class Checksums {
 
   static {
     for (var algorithm : Algorithm.values()) {
-      var header = "x-amz-checksum-" + algorithm.name().toLowerCase(Locale.ROOT);
+      var header = "x-amz-checksum-" + Texts.lowerCase(algorithm.name());
       HEADERS.put(algorithm, header);
       BY_HEADER.put(header, algorithm);
     }

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -29,6 +28,7 @@ import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Grant;
 import ninebark.metadata.Grant.Permission;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The access control list of a bucket or an object. Immutable.
@@ -309,7 +309,7 @@ public record AccessControlList(AccountId owner, List<Grant> grants) {
     grantees.forEach(
         (permission, all) ->
             headers.add(
-                GRANT_PREFIX + permission.name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                GRANT_PREFIX + Texts.lowerCase(permission.name()).replace('_', '-'),
                 all.toString()));
     return headers.build();
   }

@@ -10,15 +10,16 @@ import static ninebark.gateway.http.xml.XmlShape.wholeNumber;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlShape;
 import ninebark.gateway.http.xml.XmlValues;
+import ninebark.storagenode.text.Texts;
 
 /** The CORS configuration of a bucket. The first matching rule applies. Immutable. */
 public record CorsDocument(List<Rule> rules) {
@@ -86,12 +87,11 @@ public record CorsDocument(List<Rule> rules) {
       exposedHeaders = List.copyOf(exposedHeaders);
     }
 
-    private boolean matches(String origin, String method, List<String> requested) {
+    private boolean matches(
+        String origin, String method, List<String> requested, RequestBudget budget) {
       return methods.contains(method)
-          && origins.stream().anyMatch(pattern -> matchesWildcard(pattern, origin))
-          && requested.stream()
-              .allMatch(
-                  name -> headers.stream().anyMatch(pattern -> matchesWildcard(pattern, name)));
+          && matchesAny(origins, origin, budget)
+          && requested.stream().allMatch(name -> matchesAny(headers, name, budget));
     }
 
     /** Returns true if the rule allows every origin, so that the response need not name one. */
@@ -127,12 +127,29 @@ public record CorsDocument(List<Rule> rules) {
   }
 
   /**
-   * Returns the rule that matches a request.
+   * Returns the rule that matches a request; empty also if the search exceeds its budget.
    *
    * @param requested the headers in a preflight request, lower case
    */
   public Optional<Rule> ruleFor(String origin, String method, List<String> requested) {
-    return rules.stream().filter(rule -> rule.matches(origin, method, requested)).findFirst();
+    var budget = RequestBudget.current();
+    try {
+      return rules.stream()
+          .filter(rule -> rule.matches(origin, method, requested, budget))
+          .findFirst();
+    } catch (RequestBudget.ExceededException _) {
+      return Optional.empty();
+    }
+  }
+
+  private static boolean matchesAny(List<String> patterns, String text, RequestBudget budget) {
+    for (var pattern : patterns) {
+      budget.spendOnMatching(10L + pattern.length());
+      if (matchesWildcard(pattern, text)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static boolean matchesWildcard(String pattern, String text) {
@@ -197,7 +214,7 @@ public record CorsDocument(List<Rule> rules) {
     return new Rule(
         methods,
         origins,
-        headers.stream().map(header -> header.toLowerCase(Locale.ROOT)).toList(),
+        headers.stream().map(header -> Texts.lowerCase(header)).toList(),
         exposedHeaders,
         maxAge.orElse(OptionalInt.empty()));
   }

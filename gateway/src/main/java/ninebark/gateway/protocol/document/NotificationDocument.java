@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -26,6 +25,7 @@ import ninebark.gateway.http.xml.XmlShape;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.metadata.Change;
 import ninebark.metadata.DocumentName;
+import ninebark.storagenode.text.Texts;
 
 /** The notification configuration of a bucket: which events are sent to which destination. */
 public record NotificationDocument(List<Rule> rules) {
@@ -211,7 +211,7 @@ public record NotificationDocument(List<Rule> rules) {
             .map(key -> key.all("FilterRule"));
     for (var filter : filters.orElse(List.of())) {
       var value = Optional.of(KeyFilter.of(filter.required("Name"), filter.required("Value")));
-      var name = filter.required("Name").toLowerCase(Locale.ROOT);
+      var name = Texts.lowerCase(filter.required("Name"));
       if (name.equals("prefix") && prefix.isEmpty()) {
         prefix = value;
       } else if (name.equals("suffix") && suffix.isEmpty()) {

@@ -5,12 +5,12 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.ByteSource;
 import ninebark.gateway.http.message.PercentCoding;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Reads the parts of a {@code multipart/form-data} body while it arrives. Only one header line is
@@ -116,7 +116,7 @@ public final class MultipartReader {
     }
     inContent = true;
     var text = disposition.orElseThrow(() -> malformed("A part of the form has no name."));
-    if (!text.toLowerCase(Locale.ROOT).startsWith("form-data;")) {
+    if (!Texts.lowerCase(text).startsWith("form-data;")) {
       throw malformed("The Content-Disposition of a part must be form-data.");
     }
     return new PartHead(

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -17,6 +16,7 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.protocol.document.TagSet;
 import ninebark.gateway.protocol.request.HeaderText;
+import ninebark.storagenode.text.Texts;
 
 /**
  * A browser's upload form, read up to the start of its file. Field names are lower case, because
@@ -87,7 +87,7 @@ public final class PostForm {
           reader
               .next(remaining)
               .orElseThrow(S3Error.INCORRECT_NUMBER_OF_FILES_IN_POST_REQUEST::exception);
-      var name = part.name().toLowerCase(Locale.ROOT);
+      var name = Texts.lowerCase(part.name());
       if (name.equals(FILE)) {
         var fileName = withoutPath(part.fileName().orElse(""));
         fields.replaceAll(
@@ -152,7 +152,7 @@ public final class PostForm {
    * @param spelling the name as in S3's documentation, for errors
    */
   public String required(String spelling) {
-    return field(spelling.toLowerCase(Locale.ROOT))
+    return field(Texts.lowerCase(spelling))
         .filter(value -> !value.isEmpty())
         .orElseThrow(
             () ->

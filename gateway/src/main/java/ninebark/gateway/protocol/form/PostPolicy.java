@@ -8,13 +8,13 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.PercentCoding;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.json.JsonReadFeature;
@@ -130,12 +130,12 @@ public record PostPolicy(Instant expiration, List<Condition> conditions) {
       if (!isScalar(value)) {
         throw invalid("Invalid Simple-Condition: value must be a string.");
       }
-      return new Condition.Equal(name.toLowerCase(Locale.ROOT), plain(value), node.toString());
+      return new Condition.Equal(Texts.lowerCase(name), plain(value), node.toString());
     }
     if (!node.isArray() || node.size() != 3 || !node.get(0).isString()) {
       throw invalid("Invalid Condition: must be an object or a list of three elements.");
     }
-    var operator = node.get(0).stringValue().toLowerCase(Locale.ROOT);
+    var operator = Texts.lowerCase(node.get(0).stringValue());
     if (operator.equals("content-length-range")) {
       return new Condition.LengthRange(length(node.get(1)), length(node.get(2)), node.toString());
     }
@@ -144,7 +144,7 @@ public record PostPolicy(Instant expiration, List<Condition> conditions) {
         || !isScalar(node.get(2))) {
       throw invalid("Invalid Condition: " + operator + " needs a $field and a value.");
     }
-    var field = node.get(1).stringValue().substring(1).toLowerCase(Locale.ROOT);
+    var field = Texts.lowerCase(node.get(1).stringValue().substring(1));
     var value = plain(node.get(2));
     return switch (operator) {
       case "eq" -> new Condition.Equal(field, value, node.toString());

@@ -3,7 +3,6 @@ package ninebark.gateway.protocol.request;
 import com.google.re2j.Pattern;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import ninebark.metadata.BucketName;
 import ninebark.storagenode.text.Texts;
@@ -105,7 +104,6 @@ public sealed interface HostName {
   static String normalized(String host) {
     int colon = host.lastIndexOf(':');
     var name = colon > host.lastIndexOf(']') ? host.substring(0, colon) : host;
-    return (name.endsWith(".") ? name.substring(0, name.length() - 1) : name)
-        .toLowerCase(Locale.ROOT);
+    return Texts.lowerCase(name.endsWith(".") ? name.substring(0, name.length() - 1) : name);
   }
 }

@@ -1,9 +1,9 @@
 package ninebark.gateway.record.audit;
 
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 import java.util.Optional;
 import ninebark.erasure.checksum.Sha256;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
@@ -61,7 +61,7 @@ final class AuditFormat {
       var parameters = fields.putObject("parameters");
       event.parameters().forEach(parameters::put);
     }
-    fields.put("decision", event.decision().name().toLowerCase(Locale.ROOT));
+    fields.put("decision", Texts.lowerCase(event.decision().name()));
     if (event.status() > 0) {
       fields.put("status", event.status());
     }

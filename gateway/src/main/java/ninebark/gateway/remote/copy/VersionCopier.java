@@ -10,7 +10,6 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Base64;
 import java.util.HexFormat;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -170,7 +169,7 @@ public final class VersionCopier {
         .map()
         .forEach(
             (name, values) -> {
-              var lower = name.toLowerCase(Locale.ROOT);
+              var lower = Texts.lowerCase(name);
               if (ObjectMetadata.isMetadata(lower)) {
                 headers.add(lower, ascii(lower, String.join(",", values)));
               }

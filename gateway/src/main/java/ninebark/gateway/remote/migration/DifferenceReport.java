@@ -7,11 +7,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.client.ListedVersion;
 import ninebark.gateway.http.message.PercentCoding;
+import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -64,7 +64,7 @@ public final class DifferenceReport implements AutoCloseable {
           .write(
               "%s\t%s\t%s\t%s\t%s%n"
                   .formatted(
-                      kind.name().toLowerCase(Locale.ROOT),
+                      Texts.lowerCase(kind.name()),
                       bucket,
                       PercentCoding.encodePath(version.key()),
                       version.id(),

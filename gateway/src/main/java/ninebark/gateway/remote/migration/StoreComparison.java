@@ -3,7 +3,6 @@ package ninebark.gateway.remote.migration;
 import java.io.IOException;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import ninebark.gateway.client.ListedVersion;
@@ -18,6 +17,7 @@ import ninebark.gateway.remote.copy.VersionCopier;
 import ninebark.gateway.remote.migration.DifferenceReport.Kind;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
 import ninebark.storagenode.background.ParallelKeys;
+import ninebark.storagenode.text.Texts;
 
 /** Compares buckets of both stores and reports the differences. Threads: one. */
 public final class StoreComparison {
@@ -104,7 +104,7 @@ public final class StoreComparison {
         .map()
         .forEach(
             (name, values) -> {
-              var lower = name.toLowerCase(Locale.ROOT);
+              var lower = Texts.lowerCase(name);
               if (ObjectMetadata.isMetadata(lower)) {
                 attributes.put(lower, VersionCopier.ascii(lower, String.join(",", values)));
               }

@@ -8,7 +8,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,6 +23,7 @@ import ninebark.metadata.Index;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Keeps a {@link SiteVerifier} running for each second site. The change feed is the fast path; only
@@ -97,7 +97,7 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
                   value.applyAsDouble(
                       statuses.stream().filter(site -> site.direction() == direction)))
           .description(description)
-          .tag("direction", direction.name().toLowerCase(Locale.ROOT))
+          .tag("direction", Texts.lowerCase(direction.name()))
           .register(meters);
     }
   }

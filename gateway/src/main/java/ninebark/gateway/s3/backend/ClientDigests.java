@@ -5,7 +5,6 @@ import java.util.Base64;
 import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.gateway.access.sigv4.SignatureVerifier;
@@ -19,6 +18,7 @@ import ninebark.gateway.protocol.request.RequestOrigin;
 import ninebark.gateway.s3.S3Request;
 import ninebark.metadata.Checksum;
 import ninebark.metadata.Checksum.Algorithm;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Digests of a body that the client sent in headers or in the trailer.
@@ -76,7 +76,7 @@ public record ClientDigests(
     }
     var trailer = headers.first("x-amz-trailer");
     if (trailer.isPresent()) {
-      var algorithmOfTrailer = Checksums.byHeader(trailer.get().strip().toLowerCase(Locale.ROOT));
+      var algorithmOfTrailer = Checksums.byHeader(Texts.lowerCase(trailer.get().strip()));
       if (algorithmOfTrailer.isEmpty()) {
         throw S3Error.INVALID_REQUEST.because(
             "The value specified in the x-amz-trailer header is not supported");

@@ -3,6 +3,7 @@ package ninebark.gateway.s3.backend;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.message.ByteSource;
 import ninebark.metadata.Content;
 import ninebark.metadata.ContentSlice;
@@ -161,6 +162,8 @@ public final class ContentReader implements StripeReader {
 
     @Override
     public ByteBuffer next() throws IOException {
+      // A copy does not notice by itself that its client has left.
+      RequestBudget.current().requireClient();
       current.ifPresent(Piece::close);
       current = reader.next();
       return current

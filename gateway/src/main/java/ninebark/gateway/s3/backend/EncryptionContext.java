@@ -3,7 +3,6 @@ package ninebark.gateway.s3.backend;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import ninebark.gateway.http.error.S3Error;
@@ -11,6 +10,7 @@ import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.metadata.EncryptionHeaders;
 import ninebark.metadata.Header;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
@@ -73,8 +73,7 @@ public record EncryptionContext(SortedMap<String, String> pairs) {
     var pairs = new TreeMap<String, String>();
     root.properties().forEach(pair -> pairs.put(pair.getKey(), pair.getValue().stringValue()));
     // A policy that tests aws:s3:arn trusts that no client has chosen the value.
-    if (pairs.keySet().stream()
-        .anyMatch(name -> name.toLowerCase(Locale.ROOT).startsWith("aws:"))) {
+    if (pairs.keySet().stream().anyMatch(name -> Texts.lowerCase(name).startsWith("aws:"))) {
       throw invalid("must not have names that begin with aws:", value);
     }
     if (JSON.writeValueAsBytes(pairs).length > MAX_JSON_BYTES) {

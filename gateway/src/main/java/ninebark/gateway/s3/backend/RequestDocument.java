@@ -4,6 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlElement;
@@ -34,6 +35,7 @@ public final class RequestDocument {
   private static byte[] bytes(S3Request request, Backend backend) throws IOException {
     var bytes = verified(request, backend);
     request.memory().reserveTree(bytes.length);
+    RequestBudget.current().spendOnParsing(bytes.length);
     return bytes;
   }
 

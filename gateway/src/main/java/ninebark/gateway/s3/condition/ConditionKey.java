@@ -36,7 +36,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -56,6 +55,7 @@ import ninebark.gateway.s3.parameter.ObjectTags;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Header;
 import ninebark.metadata.Tag;
+import ninebark.storagenode.text.Texts;
 import ninebark.storagenode.wire.AddressText;
 
 /**
@@ -444,7 +444,7 @@ public enum ConditionKey {
   }
 
   private static String lower(String text) {
-    return text.toLowerCase(Locale.ROOT);
+    return Texts.lowerCase(text);
   }
 
   // Sets of operations.
@@ -492,7 +492,7 @@ public enum ConditionKey {
   private static Optional<String> legalHold(ConditionSource source) {
     return attributes(source)
         .first("x-amz-object-lock-legal-hold")
-        .map(status -> status.toUpperCase(Locale.ROOT));
+        .map(status -> Texts.upperCase(status));
   }
 
   /** Returns a condition of the request, or else of the upload that it completes. */

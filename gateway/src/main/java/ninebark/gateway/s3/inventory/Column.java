@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 import ninebark.gateway.protocol.document.InventoryDocument;
@@ -14,6 +13,7 @@ import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.metadata.Header;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.VersionListing.Entry;
+import ninebark.storagenode.text.Texts;
 
 /**
  * A column of an inventory.
@@ -156,7 +156,7 @@ record Column(String name, Type type, Function<Row, Optional<?>> value) {
 
   /** Returns the name in Parquet: {@code last_modified_date} for {@code LastModifiedDate}. */
   String parquetName() {
-    return Pattern.compile("\\B([A-Z])").matcher(name).replaceAll("_$1").toLowerCase(Locale.ROOT);
+    return Texts.lowerCase(Pattern.compile("\\B([A-Z])").matcher(name).replaceAll("_$1"));
   }
 
   /** Returns the schema of a Parquet file with these columns. */

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
@@ -38,6 +37,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.Upload;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionSelector;
+import ninebark.storagenode.text.Texts;
 
 /** POST /bucket/key?uploadId=U. Copies no data: one command assembles the parts. */
 record CompleteMultipartUpload(Backend backend) implements Operation {
@@ -217,8 +217,7 @@ record CompleteMultipartUpload(Backend backend) implements Operation {
                     ("The upload was created using a %s checksum. The complete"
                             + " request must include the checksum for each part. It was"
                             + " missing for part %s in the request.")
-                        .formatted(
-                            checksum.algorithm().name().toLowerCase(Locale.ROOT), each.number()));
+                        .formatted(Texts.lowerCase(checksum.algorithm().name()), each.number()));
               });
       selected.add(part.get());
     }

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
@@ -36,6 +35,7 @@ import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.Reply;
+import ninebark.storagenode.text.Texts;
 
 /** PUT /bucket. */
 record CreateBucket(Backend backend) implements Operation {
@@ -51,7 +51,7 @@ record CreateBucket(Backend backend) implements Operation {
 
   private static boolean isObjectLockEnabled(Headers headers) {
     var value = headers.first("x-amz-bucket-object-lock-enabled").orElse("false");
-    return switch (value.toLowerCase(Locale.ROOT)) {
+    return switch (Texts.lowerCase(value)) {
       case "true" -> true;
       case "false" -> false;
       default ->

@@ -2,7 +2,6 @@ package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
@@ -29,6 +28,7 @@ import ninebark.metadata.Header;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Upload;
+import ninebark.storagenode.text.Texts;
 
 /** POST /bucket/key?uploads. */
 record CreateMultipartUpload(Backend backend) implements Operation {
@@ -113,7 +113,7 @@ record CreateMultipartUpload(Backend backend) implements Operation {
     if (!Checksums.supports(algorithm, kind)) {
       throw S3Error.INVALID_REQUEST.because(
           "The %s checksum type cannot be used with the %s checksum algorithm."
-              .formatted(kind, algorithm.name().toLowerCase(Locale.ROOT)));
+              .formatted(kind, Texts.lowerCase(algorithm.name())));
     }
     return Optional.of(new Upload.ChecksumChoice(algorithm, kind));
   }

@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.gateway.http.error.S3Error;
@@ -35,6 +34,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ObjectKey;
 import ninebark.storagenode.RecoveryRecord;
+import ninebark.storagenode.text.Texts;
 
 /**
  * PUT /bucket/key of a tar archive whose files become objects: the upload of many small files that
@@ -280,7 +280,7 @@ record ExtractArchive(Backend backend) implements Operation {
     var headers = Headers.builder();
     for (var each : entry.attributes().entrySet()) {
       if (each.getKey().startsWith(HEADER_RECORD)) {
-        var name = each.getKey().substring(HEADER_RECORD.length()).toLowerCase(Locale.ROOT);
+        var name = Texts.lowerCase(each.getKey().substring(HEADER_RECORD.length()));
         // An archive in an archive is stored as it is, so that nothing is extracted without end.
         // The right to send replicated versions is checked for whole requests only.
         if (name.equals(ObjectMetadata.EXTRACT)

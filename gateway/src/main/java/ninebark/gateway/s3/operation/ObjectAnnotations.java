@@ -3,7 +3,6 @@ package ninebark.gateway.s3.operation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 import ninebark.gateway.http.error.S3Error;
@@ -42,6 +41,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.rows.RecoveryRecordFormat;
+import ninebark.storagenode.text.Texts;
 
 /**
  * GET, PUT and DELETE /bucket/key?annotation&amp;annotationName=N, and the list of annotations.
@@ -214,7 +214,7 @@ record ObjectAnnotations(Backend backend) {
     if (name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
       throw S3Error.ANNOTATION_NAME_TOO_LONG.exception();
     }
-    var lower = name.toLowerCase(Locale.ROOT);
+    var lower = Texts.lowerCase(name);
     if (name.isEmpty()
         || lower.startsWith("aws")
         || lower.startsWith("s3")

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.protocol.digest.Checksums;
@@ -24,6 +23,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.Upload;
 import ninebark.metadata.rows.RecoveryRecordFormat;
 import ninebark.storagenode.RecoveryRecord;
+import ninebark.storagenode.text.Texts;
 
 /** PUT /bucket/key?partNumber=N&amp;uploadId=U. */
 record UploadPart(Backend backend) implements Operation {
@@ -72,8 +72,8 @@ record UploadPart(Backend backend) implements Operation {
           ("Checksum Type mismatch occurred, expected checksum Type: %s, actual"
                   + " checksum Type: %s")
               .formatted(
-                  uploadAlgorithm.name().toLowerCase(Locale.ROOT),
-                  clientDigests.algorithm().get().name().toLowerCase(Locale.ROOT)));
+                  Texts.lowerCase(uploadAlgorithm.name()),
+                  Texts.lowerCase(clientDigests.algorithm().get().name())));
     }
     return clientDigests.algorithm().isPresent()
         ? clientDigests

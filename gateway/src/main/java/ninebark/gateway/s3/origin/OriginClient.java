@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -336,7 +335,7 @@ final class OriginClient {
               (name, values) -> {
                 // The status line has no name.
                 if (name != null) {
-                  values.forEach(value -> all.add(name.toLowerCase(Locale.ROOT), value));
+                  values.forEach(value -> all.add(Texts.lowerCase(name), value));
                 }
               });
       this.headers = all.build();

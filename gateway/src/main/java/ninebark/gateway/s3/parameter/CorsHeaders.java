@@ -2,10 +2,10 @@ package ninebark.gateway.s3.parameter;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.CorsDocument;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The response headers of the CORS protocol. Pure.
@@ -72,7 +72,7 @@ public final class CorsHeaders {
     for (var list : request.all(REQUESTED_HEADERS)) {
       for (var name : list.split(",", -1)) {
         if (!name.isBlank()) {
-          names.add(name.strip().toLowerCase(Locale.ROOT));
+          names.add(Texts.lowerCase(name.strip()));
         }
       }
     }

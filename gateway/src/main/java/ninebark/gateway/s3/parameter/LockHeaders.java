@@ -2,7 +2,6 @@ package ninebark.gateway.s3.parameter;
 
 import java.io.IOException;
 import java.time.Instant;
-import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
@@ -15,6 +14,7 @@ import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.metadata.ObjectLock;
 import ninebark.metadata.Retention;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The Object Lock headers of requests and responses.
@@ -38,7 +38,7 @@ public final class LockHeaders {
     var mode = headers.first(MODE);
     var until = headers.first(UNTIL);
     // MinIO's library for JavaScript sends the status in lower case.
-    var legalHold = headers.first(HOLD).map(status -> status.toUpperCase(Locale.ROOT));
+    var legalHold = headers.first(HOLD).map(status -> Texts.upperCase(status));
     if (mode.isEmpty() && until.isEmpty() && legalHold.isEmpty()) {
       return ObjectLock.NONE;
     }

@@ -3,7 +3,6 @@ package ninebark.gateway.s3.parameter;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.error.S3Error;
@@ -18,6 +17,7 @@ import ninebark.metadata.Checksum;
 import ninebark.metadata.Header;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Restore;
+import ninebark.storagenode.text.Texts;
 
 /** Response headers shared by GET and HEAD of an object. Pure. */
 public final class ObjectHeaders {
@@ -143,7 +143,7 @@ public final class ObjectHeaders {
     return request
         .headers()
         .first("x-amz-checksum-mode")
-        .map(mode -> mode.toUpperCase(Locale.ROOT).equals("ENABLED"))
+        .map(mode -> Texts.upperCase(mode).equals("ENABLED"))
         .orElse(false);
   }
 

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -125,7 +124,7 @@ public final class ObjectMetadata {
 
   /** Removes {@code aws-chunked}, which describes the transfer and not the object. */
   private static String withoutAwsChunked(String encoding) {
-    if (!encoding.toLowerCase(Locale.ROOT).contains("aws-chunked")) {
+    if (!Texts.lowerCase(encoding).contains("aws-chunked")) {
       return encoding;
     }
     return List.of(encoding.split(",", -1)).stream()

@@ -22,6 +22,7 @@ import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.http.HttpService;
 import ninebark.gateway.http.KnownHosts;
 import ninebark.gateway.http.Rejection;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.ResponseHead;
 import ninebark.gateway.http.ServerCertificates;
 import ninebark.gateway.http.error.S3Error;
@@ -342,6 +343,7 @@ public final class AdminServer implements HttpService {
       piece.get(copy);
       bytes.writeBytes(copy);
     }
+    RequestBudget.current().spendOnParsing(bytes.size());
     return bytes.toByteArray();
   }
 

@@ -10,7 +10,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -29,6 +28,7 @@ import ninebark.gateway.http.HttpService;
 import ninebark.gateway.http.KnownHosts;
 import ninebark.gateway.http.PathPrefixes;
 import ninebark.gateway.http.Rejection;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.ResponseHead;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
@@ -46,6 +46,7 @@ import ninebark.gateway.services.admin.AdminJson;
 import ninebark.gateway.services.admin.BucketRights;
 import ninebark.gateway.services.iam.IamApi;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.text.Texts;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -255,7 +256,7 @@ public final class Console implements HttpService {
    */
   private static void refuseForgery(Exchange exchange) {
     var headers = exchange.headers();
-    var host = headers.first("host").orElse("").toLowerCase(Locale.ROOT);
+    var host = Texts.lowerCase(headers.first("host").orElse(""));
     boolean isForeign =
         headers
                 .first("sec-fetch-site")
@@ -263,7 +264,7 @@ public final class Console implements HttpService {
                 .isPresent()
             || headers
                 .first("origin")
-                .filter(origin -> !origin.toLowerCase(Locale.ROOT).endsWith("://" + host))
+                .filter(origin -> !Texts.lowerCase(origin).endsWith("://" + host))
                 .isPresent();
     boolean isRead = exchange.method().equals("GET") || exchange.isHead();
     if (isForeign || (!isRead && !headers.has(HEADER))) {
@@ -688,7 +689,7 @@ public final class Console implements HttpService {
   private static boolean isHarmless(String type) {
     int end = type.indexOf(';');
     return HARMLESS_TYPES.contains(
-        (end < 0 ? type : type.substring(0, end)).strip().toLowerCase(Locale.ROOT));
+        Texts.lowerCase(end < 0 ? type : type.substring(0, end)).strip());
   }
 
   private static String document(Exchange exchange) throws IOException {
@@ -713,6 +714,7 @@ public final class Console implements HttpService {
       piece.get(copy);
       bytes.writeBytes(copy);
     }
+    RequestBudget.current().spendOnParsing(bytes.size());
     return bytes.toByteArray();
   }
 

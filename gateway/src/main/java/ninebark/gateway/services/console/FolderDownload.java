@@ -25,6 +25,7 @@ import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.protocol.archive.TarFormat;
 import ninebark.gateway.protocol.request.Address;
+import ninebark.storagenode.failure.Backoff;
 import ninebark.storagenode.text.Texts;
 
 /**
@@ -47,7 +48,7 @@ final class FolderDownload {
   private static final int TEXT_BYTES = 2 << 20;
 
   private static final int MAX_ATTEMPTS = 60;
-  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
 
   /** The object needs its customer's key, is denied or archived, or was deleted meanwhile. */
   private static final Set<Integer> UNREADABLE = Set.of(400, 403, 404);
@@ -205,7 +206,7 @@ final class FolderDownload {
         return response;
       }
       try {
-        Thread.sleep(RETRY_DELAY);
+        Thread.sleep(BACKOFF.pause(attempt - 1));
       } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("the server is stopping");

@@ -3,7 +3,6 @@ package ninebark.gateway.services.iam;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import ninebark.gateway.access.identities.IamResource;
 import ninebark.gateway.access.identities.IamResource.Group;
@@ -13,6 +12,7 @@ import ninebark.gateway.access.identities.IamResource.ManagedPolicy;
 import ninebark.gateway.access.identities.IamResource.Role;
 import ninebark.gateway.access.identities.IamResource.User;
 import ninebark.gateway.services.iam.Call.Action;
+import ninebark.storagenode.text.Texts;
 
 /** The actions of IAM that report about a whole account. */
 final class AccountActions {
@@ -112,7 +112,7 @@ final class AccountActions {
       case User user -> {
         xml.open("GroupList");
         call.draft().list(Kind.GROUP).stream()
-            .filter(group -> user.groups.contains(group.name.toLowerCase(Locale.ROOT)))
+            .filter(group -> user.groups.contains(Texts.lowerCase(group.name)))
             .forEach(group -> xml.text("member", group.name));
         xml.close("GroupList");
       }

@@ -2,7 +2,6 @@ package ninebark.gateway.services.iam;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import ninebark.gateway.access.identities.IamException;
@@ -12,6 +11,7 @@ import ninebark.gateway.access.identities.IamResource.Kind;
 import ninebark.gateway.access.identities.Ids;
 import ninebark.gateway.access.identities.Organization;
 import ninebark.gateway.services.iam.OrganizationsCall.Action;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The actions of AWS Organizations on service and resource control policies. */
@@ -93,7 +93,7 @@ final class ControlActions {
     }
     var control = new Control();
     control.type = type(call, "Type");
-    control.name = "p-" + Ids.unique(Kind.CONTROL).toLowerCase(java.util.Locale.ROOT);
+    control.name = "p-" + Texts.lowerCase(Ids.unique(Kind.CONTROL));
     control.id = control.name;
     control.title = newTitle(call, control);
     control.description = call.optional("Description").orElse("");
@@ -233,7 +233,7 @@ final class ControlActions {
 
   private static void writeSummary(OrganizationsCall call, ObjectNode target, Control control) {
     boolean isBuiltIn = control.name.equals(Organization.FULL_ACCESS);
-    var type = control.type.name().toLowerCase(Locale.ROOT);
+    var type = Texts.lowerCase(control.type.name());
     target
         .put("Id", control.name)
         .put(

@@ -19,6 +19,7 @@ import ninebark.gateway.access.policy.ConditionValues;
 import ninebark.gateway.access.policy.Permissions;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.access.sigv4.SignatureVerifier;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
@@ -131,6 +132,7 @@ public final class IamApi {
                   now)
               .principal();
       call.setPrincipal(principal);
+      RequestBudget.current().chargeTo(principal.client());
       return principal;
     }
   }

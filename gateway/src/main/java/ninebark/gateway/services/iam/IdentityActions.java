@@ -2,7 +2,6 @@ package ninebark.gateway.services.iam;
 
 import com.google.re2j.Pattern;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import ninebark.gateway.access.identities.BuiltInPolicies;
@@ -21,6 +20,7 @@ import ninebark.gateway.access.policy.PolicyKind;
 import ninebark.gateway.access.policy.PrincipalText;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.services.iam.Call.Action;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The actions of IAM on users, groups and roles. Most exist for all three kinds and differ only in
@@ -199,7 +199,7 @@ final class IdentityActions {
   }
 
   private static String lower(String text) {
-    return text.toLowerCase(Locale.ROOT);
+    return Texts.lowerCase(text);
   }
 
   private static String lastName(String arn) {

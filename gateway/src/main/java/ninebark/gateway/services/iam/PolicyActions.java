@@ -15,6 +15,7 @@ import ninebark.gateway.access.identities.IamResource.Version;
 import ninebark.gateway.access.identities.Ids;
 import ninebark.gateway.access.policy.PolicyKind;
 import ninebark.gateway.services.iam.Call.Action;
+import ninebark.storagenode.text.Texts;
 
 /** The actions of IAM on managed policies. */
 final class PolicyActions {
@@ -118,7 +119,7 @@ final class PolicyActions {
   private static ManagedPolicy builtIn(String name, String document) {
     var policy = new ManagedPolicy();
     policy.name = name;
-    policy.id = "ANPA" + name.toUpperCase(java.util.Locale.ROOT);
+    policy.id = "ANPA" + Texts.upperCase(name);
     policy.versions.put(1, new Version(document, Instant.EPOCH, ""));
     return policy;
   }

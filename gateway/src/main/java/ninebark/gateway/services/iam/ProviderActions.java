@@ -2,7 +2,6 @@ package ninebark.gateway.services.iam;
 
 import com.google.re2j.Pattern;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import ninebark.gateway.access.federation.TokenVerifier;
@@ -124,7 +123,7 @@ final class ProviderActions {
       throw IamException.invalid(
           "ThumbprintList must have up to 5 SHA-1 fingerprints of 40 hexadecimal digits.");
     }
-    return thumbprints.stream().map(each -> each.toLowerCase(Locale.ROOT)).toList();
+    return thumbprints.stream().map(each -> Texts.lowerCase(each)).toList();
   }
 
   private static void get(Call call) {

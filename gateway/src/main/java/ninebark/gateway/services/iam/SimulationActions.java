@@ -33,6 +33,7 @@ import ninebark.gateway.s3.condition.ConditionSource;
 import ninebark.gateway.s3.condition.RequestConditionValues;
 import ninebark.gateway.services.iam.Call.Action;
 import ninebark.metadata.AccountId;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The actions of IAM that decide requests without sending them. Policies of buckets count only if
@@ -150,10 +151,11 @@ final class SimulationActions {
           "A simulation can have up to " + MAX_RESULTS + " pairs of actions and resources.");
     }
     var bucket = bucket(call);
+    var context = context(call);
     var results = new ArrayList<Result>();
     for (var action : actions) {
       for (var resource : resources) {
-        results.add(result(call, principal, action, resource, bucket, results.size()));
+        results.add(result(call, principal, action, resource, bucket, context, results.size()));
       }
     }
     call.writePage(
@@ -202,7 +204,7 @@ final class SimulationActions {
       if (key.isEmpty()) {
         return context;
       }
-      context.put(key.get().toLowerCase(Locale.ROOT), call.list(entry + ".ContextKeyValues"));
+      context.put(Texts.lowerCase(key.get()), call.list(entry + ".ContextKeyValues"));
     }
   }
 
@@ -212,12 +214,12 @@ final class SimulationActions {
       String action,
       String resource,
       Optional<BucketAccess> bucket,
+      Map<String, List<String>> context,
       int index) {
     var derived =
         new RequestConditionValues(
             ConditionSource.withoutBucket(
                 principal, Headers.EMPTY, RequestOrigin.NOT_SENT, call.now()));
-    var context = context(call);
     var missing = new TreeSet<String>();
     var explanation =
         Authorizer.explain(

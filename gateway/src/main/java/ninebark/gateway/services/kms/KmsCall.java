@@ -6,7 +6,6 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -18,6 +17,7 @@ import ninebark.gateway.access.identities.IamResource.KmsKey;
 import ninebark.gateway.access.identities.IdentityDraft;
 import ninebark.gateway.access.policy.ConditionValues;
 import ninebark.gateway.access.principal.Principal;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -272,7 +272,7 @@ record KmsCall(
   /** Returns the values of a name that conditions give in lower case. */
   private static List<String> valuesOf(Map<String, String> pairs, String lowerCaseName) {
     return pairs.entrySet().stream()
-        .filter(pair -> pair.getKey().toLowerCase(Locale.ROOT).equals(lowerCaseName))
+        .filter(pair -> Texts.lowerCase(pair.getKey()).equals(lowerCaseName))
         .map(Map.Entry::getValue)
         .toList();
   }

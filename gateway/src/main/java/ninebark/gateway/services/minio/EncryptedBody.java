@@ -15,6 +15,7 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
+import ninebark.gateway.http.RequestBudget;
 import ninebark.storagenode.FairSemaphore;
 import org.bouncycastle.crypto.generators.Argon2BytesGenerator;
 import org.bouncycastle.crypto.params.Argon2Parameters;
@@ -50,6 +51,9 @@ public final class EncryptedBody {
   private static final int ARGON2_KIB = 64 << 10;
   private static final int ARGON2_LANES = 4;
   private static final int PBKDF2_ITERATIONS = 8_192;
+
+  private static final long ARGON2_STEPS = 40_000_000;
+  private static final long PBKDF2_STEPS = 2_000_000;
 
   private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -149,6 +153,7 @@ public final class EncryptedBody {
   }
 
   private static byte[] pbkdf2(String secretKey, byte[] salt) throws GeneralSecurityException {
+    RequestBudget.current().spend(PBKDF2_STEPS);
     return SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
         .generateSecret(
             new PBEKeySpec(secretKey.toCharArray(), salt, PBKDF2_ITERATIONS, 8 * KEY_BYTES))
@@ -165,9 +170,12 @@ public final class EncryptedBody {
             .withSalt(salt)
             .build();
     var derived = new byte[KEY_BYTES];
+
     ARGON2.acquireUninterruptibly(1);
     try {
       var generator = new Argon2BytesGenerator();
+      // Only now, or all waiting requests would pay together, and then compute without a pause.
+      RequestBudget.current().spend(ARGON2_STEPS);
       generator.init(parameters);
       generator.generateBytes(secretKey.getBytes(StandardCharsets.UTF_8), derived);
     } finally {

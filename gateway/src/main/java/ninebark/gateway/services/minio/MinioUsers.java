@@ -3,7 +3,6 @@ package ninebark.gateway.services.minio;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -17,6 +16,7 @@ import ninebark.gateway.access.identities.IamResource.Kind;
 import ninebark.gateway.access.identities.IamResource.ManagedPolicy;
 import ninebark.gateway.access.identities.IamResource.User;
 import ninebark.gateway.access.identities.IdentityDraft;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -161,7 +161,7 @@ final class MinioUsers {
   }
 
   List<String> members(Group group) {
-    var name = group.name.toLowerCase(Locale.ROOT);
+    var name = Texts.lowerCase(group.name);
     return users().stream()
         .filter(user -> user.groups.contains(name))
         .map(user -> user.name)
@@ -170,7 +170,7 @@ final class MinioUsers {
 
   List<String> groupsOf(User user) {
     return draft.list(Kind.GROUP).stream()
-        .filter(group -> user.groups.contains(group.name.toLowerCase(Locale.ROOT)))
+        .filter(group -> user.groups.contains(Texts.lowerCase(group.name)))
         .map(group -> group.name)
         .toList();
   }

@@ -2,7 +2,6 @@ package ninebark.gateway.services.minio;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import ninebark.gateway.access.identities.IamException;
 import ninebark.gateway.access.identities.IamResource.Group;
@@ -13,6 +12,7 @@ import ninebark.gateway.access.identities.IamResource.UserKey;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.services.minio.MinioCall.Endpoint;
+import ninebark.storagenode.text.Texts;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The calls behind {@code mc admin user} and {@code mc admin group}. Threads: safe. */
@@ -177,7 +177,7 @@ final class UserEndpoints {
           minioUsers.group(name, "iam:AddUserToGroup");
           for (var member : members) {
             var user = minioUsers.find(member).orElseThrow(() -> MinioUsers.noSuchUser(member));
-            minioUsers.edit(user).groups.add(name.toLowerCase(Locale.ROOT));
+            minioUsers.edit(user).groups.add(Texts.lowerCase(name));
           }
           return S3Response.ok();
         });
@@ -188,7 +188,7 @@ final class UserEndpoints {
     var group = minioUsers.group(name, "iam:RemoveUserFromGroup");
     for (var member : members) {
       var user = minioUsers.find(member).orElseThrow(() -> MinioUsers.noSuchUser(member));
-      minioUsers.edit(user).groups.remove(name.toLowerCase(Locale.ROOT));
+      minioUsers.edit(user).groups.remove(Texts.lowerCase(name));
     }
     if (members.isEmpty()) {
       call.authorize("iam:DeleteGroup", minioUsers.arn(group));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -13,6 +14,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.CharRange;
 import net.jqwik.api.constraints.StringLength;
 import ninebark.gateway.access.policy.Policy.Decision;
+import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.protocol.request.S3Operation;
@@ -452,5 +454,27 @@ class PolicyTest {
   @Test
   void a_pattern_with_many_wildcards_is_matched_fast() {
     assertThat(Wildcard.of("*a".repeat(200) + "b", false).matches("a".repeat(5_000))).isFalse();
+  }
+
+  @Test
+  void the_explanation_names_the_statement_at_which_the_budget_has_ended() {
+    var policy =
+        policy(
+            "{'Version':'2012-10-17','Statement':["
+                + READ
+                + ","
+                + READ.replace(
+                    "}",
+                    ",'Sid':'slow','Condition':{'StringLike':{'aws:Referer':'*${aws:UserAgent}b'}}}")
+                + "]}");
+    ConditionValues request =
+        key -> List.of("a".repeat(key.equals("aws:referer") ? 20_000 : 10_000));
+    var caller = new Principal.Anonymous().caller();
+
+    assertThat(policy.evaluate(caller, "s3:GetObject", "arn:aws:s3:::bucket/a", request))
+        .isInstanceOf(Policy.Decision.ExplicitDeny.class);
+    var last = policy.explain(caller, "s3:GetObject", "arn:aws:s3:::bucket/a", request).getLast();
+    assertThat(last.applies() && last.isDeny()).isTrue();
+    assertThat(last.statement()).contains("slow", "exceeds the budget of steps");
   }
 }

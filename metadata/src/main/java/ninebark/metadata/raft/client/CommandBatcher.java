@@ -34,6 +34,7 @@ import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.rows.EntryFormat.Envelope;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairQueue;
+import ninebark.storagenode.failure.Backoff;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trace.StepKind;
 import ninebark.storagenode.trace.Trace;
@@ -49,7 +50,7 @@ import ninebark.storagenode.trace.Trace;
  * the commands of a client enter the log in the order in which they were submitted.
  */
 public final class CommandBatcher implements AutoCloseable {
-  private static final long RETRY_MILLIS = 10;
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(10), Duration.ofMillis(160));
 
   /** Leaves room for the commands of other clients beside those that take a whole entry. */
   private static final int MIN_ENTRY_COMMANDS = 64;
@@ -198,7 +199,8 @@ public final class CommandBatcher implements AutoCloseable {
       byte[] bytes,
       List<QueuedCommand> commands,
       long sentNanos,
-      long deadlineNanos) {}
+      long deadlineNanos,
+      AtomicInteger retryCount) {}
 
   /** Submits commands and returns their replies in the same order. */
   @SuppressWarnings("unchecked")
@@ -358,7 +360,9 @@ public final class CommandBatcher implements AutoCloseable {
     var bytes =
         EntryFormat.encode(envelope, commands.stream().map(QueuedCommand::command).toList());
     metrics.packed(commands.size(), bytes.length);
-    var entry = new InFlightEntry(sequence, bytes, commands, nanoTime.getAsLong(), deadline);
+    var entry =
+        new InFlightEntry(
+            sequence, bytes, commands, nanoTime.getAsLong(), deadline, new AtomicInteger());
     inFlight.put(sequence, entry);
     return entry;
   }
@@ -455,7 +459,10 @@ public final class CommandBatcher implements AutoCloseable {
       onFinished(entry);
     } else {
       metrics.retried();
-      CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, sender)
+      CompletableFuture.delayedExecutor(
+              BACKOFF.pause(entry.retryCount.getAndIncrement()).toNanos(),
+              TimeUnit.NANOSECONDS,
+              sender)
           .execute(() -> send(entry));
     }
   }

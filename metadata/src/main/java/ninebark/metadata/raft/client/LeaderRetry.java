@@ -8,6 +8,7 @@ import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.raft.MovedException;
 import ninebark.metadata.raft.RenamingException;
 import ninebark.storagenode.Interruptibly;
+import ninebark.storagenode.failure.Backoff;
 import ninebark.storagenode.failure.Failures;
 
 /** Retries a query until its deadline, because the leader may change meanwhile. */
@@ -15,7 +16,8 @@ public final class LeaderRetry {
   /** Time in which a leader tries to execute a query before it reports a failure. */
   public static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
 
-  private static final Duration RETRY_INTERVAL = Duration.ofMillis(20);
+  /** The longest pause is what a request may lose after an election. */
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(20), Duration.ofMillis(160));
 
   private LeaderRetry() {}
 
@@ -25,7 +27,7 @@ public final class LeaderRetry {
 
   public static <R> R until(BooleanSupplier givesUp, Query<R> query, QueryBatcher leader)
       throws IOException {
-    while (true) {
+    for (int retryCount = 0; ; retryCount++) {
       Response<R> response;
       try {
         response = leader.query(query);
@@ -34,7 +36,7 @@ public final class LeaderRetry {
           throw new IOException(
               "the index did not respond: " + Failures.describe(failure), failure);
         }
-        pause();
+        Interruptibly.sleep(BACKOFF.pause(retryCount), "interrupted while querying the index");
         continue;
       }
       return resultOf(response);
@@ -50,9 +52,5 @@ public final class LeaderRetry {
       // A retry would not change it.
       case Response.Failure<R>(var reason) -> throw new IOException(reason);
     };
-  }
-
-  private static void pause() throws IOException {
-    Interruptibly.sleep(RETRY_INTERVAL, "interrupted while querying the index");
   }
 }

@@ -1,7 +1,6 @@
 package ninebark.metadata.raft.transport;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -11,6 +10,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
 import ninebark.metadata.raft.IndexPeer;
+import ninebark.storagenode.trust.HostNames;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
@@ -52,7 +52,7 @@ public sealed interface IndexTransport {
   default void check(List<IndexPeer> peers) throws IOException {
     if (this instanceof PlaintextOnLoopback) {
       for (var peer : peers) {
-        if (!InetAddress.getByName(peer.host()).isLoopbackAddress()) {
+        if (!HostNames.addresses(peer.host()).getFirst().isLoopbackAddress()) {
           throw new IOException(
               ("replica %s: found the address %s; without TLS, index replicas must"
                       + " listen on loopback")
