@@ -103,6 +103,10 @@ final class FuzzedStore implements AutoCloseable {
     var _ = session(BucketKind.PLAIN).value("bucket");
   }
 
+  TestStore store() {
+    return store;
+  }
+
   int sessionCount() {
     return sessionCount;
   }
@@ -223,12 +227,16 @@ final class FuzzedStore implements AutoCloseable {
       }
     }
 
+    /** Replaces the names in braces, and creates what they stand for. */
+    RequestText resolve(RequestText template) {
+      return new RequestText(
+          PLACEHOLDER
+              .matcher(template.text())
+              .replaceAll(found -> Matcher.quoteReplacement(value(found.group(1)))));
+    }
+
     private String send(RequestText template) {
-      var request =
-          new RequestText(
-              PLACEHOLDER
-                  .matcher(template.text())
-                  .replaceAll(found -> Matcher.quoteReplacement(value(found.group(1)))));
+      var request = resolve(template);
       var response = request.send(store.endpoint().getPort(), Instant.now());
       int status = RequestText.status(response);
       if (status >= 500 && status != 501) {

@@ -12,6 +12,7 @@ import java.net.URLEncoder;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -23,6 +24,7 @@ import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.http.message.Target;
+import ninebark.gateway.services.minio.MinioApi;
 
 /**
  * A request in the notation of {@code fuzz/requests.txt}, and the places of its values.
@@ -33,7 +35,7 @@ public record RequestText(String text) {
   private static final Pattern KEY = Pattern.compile("^\\w+ /[^/? ]+/([^? \\n]+)");
   private static final Pattern PARAMETER = Pattern.compile("=([^&\\n]*)");
   private static final Pattern HEADER =
-      Pattern.compile("(?m)^(?!service:|authorization:)[a-z][a-z0-9-]*: (.*)$");
+      Pattern.compile("(?m)^(?!service:|authorization: none|encrypted:)[a-z][a-z0-9-]*: (.*)$");
   private static final Pattern XML = Pattern.compile(">([^<>]+)</");
   private static final Pattern JSON =
       Pattern.compile("[:\\[,] ?(\"[^\"]*\"(?! ?:)|[0-9]+|true|false)");
@@ -41,6 +43,8 @@ public record RequestText(String text) {
   /** A number within a value, such as the end of a range or a year. */
   private static final Pattern DIGITS = Pattern.compile("(?<=[=\\- ])([0-9]+)(?=[-\" ]|$)");
 
+  private static final Pattern XML_MARK = Pattern.compile("(<\\w[^>/]*>)|</\\w+>");
+  private static final Pattern JSON_MARK = Pattern.compile("(\\{)|}");
   private static final Pattern MULTIPART = Pattern.compile("\\\\n\\\\n(\\w+)|name=\"([^\"]*)");
 
   /** The syntax around a value, which decides how it is escaped. */
@@ -120,17 +124,109 @@ public record RequestText(String text) {
 
   /** Replaces a value. The new one is escaped, so that it reaches the code behind the parser. */
   RequestText with(Value value, String replacement) {
-    var escaped =
-        switch (value.syntax) {
-          case URL -> URLEncoder.encode(replacement, UTF_8).replace("+", "%20");
-          case HEADER -> replacement.replaceAll("[\\r\\n]", " ");
-          case XML -> escape(replacement, "&#%d;");
-          case JSON ->
-              !of(value).startsWith("\"") && replacement.matches("[-0-9.e]+|null|\\[]|\\{}")
-                  ? replacement
-                  : '"' + escape(replacement, "\\u%04x") + '"';
-        };
-    return new RequestText(text.substring(0, value.start) + escaped + text.substring(value.end));
+    return withText(value, escaped(value, replacement));
+  }
+
+  /** Keeps the first characters of a value, and adds a run and a character that ends it. */
+  RequestText withRun(Value value, int keptChars, String unit, int chars) {
+    var quote = value.syntax == Syntax.JSON ? "\"" : "";
+    var escaped = escaped(new Value(0, 0, value.syntax), "x" + unit);
+    escaped = escaped.substring(quote.length() + 1, escaped.length() - quote.length());
+    var kept = of(value).replaceFirst("^" + quote, "").replaceFirst(quote + "$", "");
+    return withText(
+        value,
+        quote
+            + kept.substring(0, Math.min(keptChars, kept.length()))
+            + escaped.repeat(chars / escaped.length())
+            + "x"
+            + quote);
+  }
+
+  /** A part of the text that a client may repeat, and what separates the copies. */
+  record Element(int start, int end, String separator) {}
+
+  /** Returns the header, parameter, or elements of a document that contain a value. */
+  List<Element> elementsAround(Value value) {
+    var found = new ArrayList<Element>();
+    switch (value.syntax) {
+      case HEADER -> {
+        if (value.end <= bodyStart() && value.start > head().getFirst().length()) {
+          found.add(new Element(text.lastIndexOf('\n', value.start) + 1, value.end, "\n"));
+        }
+      }
+      case URL -> {
+        int start =
+            Math.max(
+                text.lastIndexOf('&', value.start - 1), text.lastIndexOf('?', value.start - 1));
+        if (start > 0) {
+          found.add(new Element(start + 1, value.end, "&"));
+        }
+      }
+      case XML, JSON -> {
+        boolean isXml = value.syntax == Syntax.XML;
+        if (!isXml && text.charAt(value.start - 1) != ':') {
+          found.add(new Element(value.start, value.end, ","));
+        }
+        var open = new ArrayDeque<Integer>();
+        for (var mark =
+                (isXml ? XML_MARK : JSON_MARK).matcher(text).region(bodyStart(), text.length());
+            mark.find(); ) {
+          if (mark.group(1) != null) {
+            open.push(mark.start());
+          } else if (!open.isEmpty()) {
+            int start = open.pop();
+            if (start < value.start
+                && mark.end() > value.end
+                && !open.isEmpty()
+                && (isXml || text.charAt(start - 1) != ':')) {
+              found.add(new Element(start, mark.end(), isXml ? "" : ","));
+            }
+          }
+        }
+      }
+    }
+    return found;
+  }
+
+  /** Adds copies of an element, each with its own number after the first characters of a value. */
+  RequestText withCopies(Element element, Value value, int keptChars, int chars) {
+    int quote = of(value).startsWith("\"") ? 1 : 0;
+    int at = Math.min(value.start + quote + keptChars, value.end - quote);
+    var copies = new StringBuilder();
+    for (int number = 1; copies.length() < chars; number++) {
+      copies
+          .append(element.separator)
+          .append(text, element.start, at)
+          .append(number)
+          .append(text, at, element.end);
+    }
+    return new RequestText(text.substring(0, element.end) + copies + text.substring(element.end));
+  }
+
+  /** Returns the values of the JSON documents within a form, such as those of a policy. */
+  List<Value> nestedValues() {
+    var found = new ArrayList<Value>();
+    if (body().startsWith("Action=")) {
+      find(JSON, bodyStart(), text.length(), Syntax.JSON, found);
+    }
+    return found;
+  }
+
+  RequestText withText(Value value, String replacement) {
+    return new RequestText(
+        text.substring(0, value.start) + replacement + text.substring(value.end));
+  }
+
+  private String escaped(Value value, String replacement) {
+    return switch (value.syntax) {
+      case URL -> URLEncoder.encode(replacement, UTF_8).replace("+", "%20");
+      case HEADER -> replacement.replaceAll("[\\r\\n]", " ");
+      case XML -> escape(replacement, "&#%d;");
+      case JSON ->
+          !of(value).startsWith("\"") && replacement.matches("[-0-9.e]+|null|\\[]|\\{}")
+              ? replacement
+              : '"' + escape(replacement, "\\u%04x") + '"';
+    };
   }
 
   private static String escape(String text, String format) {
@@ -156,12 +252,23 @@ public record RequestText(String text) {
    * Signs this request with the root key of the tests, sends it, and returns the whole response.
    */
   public String send(int port, Instant now) {
+    return send(port, bytes(now));
+  }
+
+  /** Returns the signed request as it is sent. */
+  byte[] bytes(Instant now) {
     var body = body().getBytes(UTF_8);
+    if (head().contains("encrypted: true")) {
+      body = MinioApi.encrypt(StoreProcess.SECRET_KEY, body);
+    }
+    return (signed(head(), body, now) + new String(body, ISO_8859_1)).getBytes(ISO_8859_1);
+  }
+
+  String send(int port, byte[] request) {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(60_000);
       socket.setTcpNoDelay(true);
-      socket.getOutputStream().write(signed(head(), body, now).getBytes(ISO_8859_1));
-      socket.getOutputStream().write(body);
+      socket.getOutputStream().write(request);
       return new String(socket.getInputStream().readAllBytes(), UTF_8);
     } catch (SocketException _) {
       // The store may close a connection with a malformed head before it has read the rest.
@@ -175,12 +282,24 @@ public record RequestText(String text) {
     var requestLine = lines.getFirst().split(" ", 2);
     var service = "s3";
     boolean isSigned = true;
-    var given = Headers.builder().add("host", "127.0.0.1").add("content-md5", md5(body));
+    var given = Headers.builder();
+    if (lines.stream().noneMatch(line -> line.startsWith("host:"))) {
+      given.add("host", "127.0.0.1");
+    }
+    if (lines.stream().noneMatch(line -> line.startsWith("content-md5:"))) {
+      given.add("content-md5", md5(body));
+    }
     for (var line : lines.subList(1, lines.size())) {
       var field = line.split(": ?", 2);
       switch (field[0]) {
         case "service" -> service = field[1];
-        case "authorization" -> isSigned = false;
+        case "encrypted" -> {}
+        case "authorization" -> {
+          isSigned = false;
+          if (!field[1].equals("none")) {
+            given.add(field[0], field[1].strip());
+          }
+        }
         default -> given.add(field[0], new String(field[1].getBytes(UTF_8), ISO_8859_1).strip());
       }
     }

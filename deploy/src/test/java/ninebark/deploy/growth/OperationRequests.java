@@ -11,7 +11,7 @@ import ninebark.gateway.protocol.request.S3Operation;
  * change here. It is the first of these that exists: a request below, an ordinary request of the
  * fuzzer with the same first line, or that line alone.
  */
-final class OperationRequests {
+public final class OperationRequests {
   private static final List<RequestText> ORDINARY = RequestText.load("requests.txt");
   private static final String CONTROL = "\nx-amz-account-id: {account}";
   private static final String ACCOUNT_BLOCK =
@@ -22,7 +22,7 @@ final class OperationRequests {
   private OperationRequests() {}
 
   /** Listings and downloads ask for little, and settings leave later requests unaffected. */
-  static String of(S3Operation operation) {
+  public static String of(S3Operation operation) {
     return switch (operation) {
       case LIST_BUCKETS -> "GET /?max-buckets=5";
       case CREATE_BUCKET -> "PUT /{new-bucket}";
