@@ -11,8 +11,8 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import ninebark.storagenode.text.Texts;
 
 /**
  * Finds bad sectors in other files than containers, above all in those of RocksDB and Ratis.
@@ -120,6 +120,6 @@ public final class BadSectors {
   private static boolean holdsData(String name) {
     return !name.startsWith("LOG")
         && !name.equals(StalledDevices.PROBE_FILE)
-        && !name.toLowerCase(Locale.ROOT).endsWith("lock");
+        && !Texts.lowerCase(name).endsWith("lock");
   }
 }

@@ -6,11 +6,11 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.text.Texts;
 
 /**
  * The meaning of a failed file operation. All code that reacts to such a failure asks this class.
@@ -62,7 +62,7 @@ public enum IoError {
   }
 
   private static Optional<IoError> ofCause(Throwable cause) {
-    var text = Failures.describe(cause).toLowerCase(Locale.ROOT);
+    var text = Texts.lowerCase(Failures.describe(cause));
     // The streams of java.io throw a FileNotFoundException for every reason.
     if (DEVICE_MESSAGES.stream().anyMatch(text::contains)) {
       return Optional.of(DEVICE);
