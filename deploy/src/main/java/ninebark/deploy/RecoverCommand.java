@@ -36,6 +36,7 @@ import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.lifecycle.backup.RecoveryRequest;
 import ninebark.metadata.StoreTooOldException;
+import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.replica.ReplicaMode;
@@ -110,7 +111,8 @@ final class RecoverCommand extends CommandGroup {
           boolean isAlone,
       @Option(
               names = "--yes",
-              description = "With --alone: give up the other machines without a question.")
+              description =
+                  "Give up missing drives, or with --alone the other machines, without a question.")
           boolean isConfirmed)
       throws Exception {
     var request = sources.request(environment);
@@ -129,7 +131,7 @@ final class RecoverCommand extends CommandGroup {
             "found no running gateway on this machine. In a cluster, run 'ninebark recover index' if"
                 + " the index is lost, start all processes, and repeat this command beside a gateway. If all other machines are lost, add --alone");
       }
-      if (!recoverIndexIfLost(config) && !sources.isPresent()) {
+      if (!recoverIndexIfLost(config, isConfirmed) && !sources.isPresent()) {
         throw new IOException(
             config.data() + ": found no store, so expected --from with its backup, or --tier");
       }
@@ -183,7 +185,7 @@ final class RecoverCommand extends CommandGroup {
       }
       Folders.write(data.pendingHold(), "");
       IndexMirrors.supersede(
-          data.index(), LocalDisks.findDisks(data.root(), data.cluster()), memory);
+          data.index(), LocalDisks.findDisks(data.root(), data.cluster()), memory, false);
       print("Start the server, check your data, and run 'ninebark recover resume'.\n");
       return CommandLine.ExitCode.OK;
     }
@@ -216,11 +218,12 @@ final class RecoverCommand extends CommandGroup {
   }
 
   /** Returns false if the disks have never had a store. */
-  private boolean recoverIndexIfLost(NinebarkConfig config) throws IOException, ConfigException {
+  private boolean recoverIndexIfLost(NinebarkConfig config, boolean isConfirmed)
+      throws IOException, ConfigException {
     if (config.disks().isEmpty() && Files.notExists(config.data().resolve("FORMAT"))) {
       return false;
     }
-    var mirror = recoverFromMirror(config, false);
+    var mirror = continueWithPresentDrives(config, false, isConfirmed);
     if (mirror.isPresent()) {
       print(mirror.get() + "\n");
       return true;
@@ -364,6 +367,8 @@ final class RecoverCommand extends CommandGroup {
             + " disks and from the recovery records in newer shards. This is the first step of"
             + " 'ninebark recover store'.",
         "",
+        "It also lets a single server continue that waits for drives which are lost for good.",
+        "",
         "The server must be stopped. An existing index is never changed, unless it is" + " empty.",
         "",
         "In a cluster, prefer --from-replica, which loses less. Otherwise move the folder 'index' away on all machines that have one, start all machines, and run this command with --data on one that has the role index. They continue by themselves.",
@@ -384,7 +389,7 @@ final class RecoverCommand extends CommandGroup {
           boolean isFromReplica,
       @Option(
               names = "--yes",
-              description = "In a cluster: give up other replicas or mirrors without a question.")
+              description = "Give up missing drives, other replicas or mirrors without a question.")
           boolean isConfirmed,
       @Option(names = "--dry-run", description = "Only print what would be recovered.") boolean dry,
       @Option(names = "--list", description = "Print each object that is newer than the snapshot.")
@@ -402,7 +407,7 @@ final class RecoverCommand extends CommandGroup {
         return foundIndex(config, isConfirmed);
       }
       if (!isMember(config)) {
-        var mirror = recoverFromMirror(config, dry);
+        var mirror = continueWithPresentDrives(config, dry, isConfirmed);
         if (mirror.isPresent()) {
           report(mirror.get());
           return CommandLine.ExitCode.OK;
@@ -420,6 +425,45 @@ final class RecoverCommand extends CommandGroup {
     } catch (ConfigException unusable) {
       report("ninebark: " + unusable.getMessage());
       return CommandLine.ExitCode.USAGE;
+    }
+  }
+
+  /**
+   * Lets a single server continue with its index or a mirror. If a start would wait for drives, it
+   * asks first. Returns what was done; empty if there was no need or no copy.
+   */
+  private Optional<String> continueWithPresentDrives(
+      NinebarkConfig config, boolean dry, boolean isConfirmed) throws IOException, ConfigException {
+    if (config.disks().isEmpty() && Files.notExists(config.data().resolve("FORMAT"))) {
+      return Optional.empty();
+    }
+    Optional<String> missing;
+    try (var data = DiskFolders.open(config)) {
+      missing =
+          IndexMirrors.givenUpByRecovery(
+              data.index(), LocalDisks.findDisks(data.root(), data.cluster()));
+      if (missing.isPresent()) {
+        report(
+            "The server will continue without the drives of %s. If it has run with those drives since it last ran with the present ones, all changes of that time are LOST: new objects are missing, and deleted ones return. Otherwise nothing is lost. Never start a server with only those drives."
+                .formatted(missing.get()));
+        if (!dry) {
+          if (!isConfirmed && !Terminal.confirms("Continue?")) {
+            throw new IOException("nothing was changed: add --yes to continue");
+          }
+          data.requestHold();
+        }
+      }
+    }
+    var restored = recoverFromMirror(config, dry);
+    if (restored.isPresent() || missing.isEmpty()) {
+      return restored;
+    }
+    try (var data = DiskFolders.open(config)) {
+      return Optional.of(
+              dry
+                  ? "Dry run, nothing was changed: the server can continue with its own index."
+                  : "The server continues with its own index. Start it, check your data, and run 'ninebark recover resume'.")
+          .filter(_ -> IndexFolder.hasLog(data.index()));
     }
   }
 
@@ -524,7 +568,7 @@ final class RecoverCommand extends CommandGroup {
       }
       var result = recovery.recover(data.index());
       IndexMirrors.supersede(
-          data.index(), LocalDisks.findDisks(data.root(), data.cluster()), memory);
+          data.index(), LocalDisks.findDisks(data.root(), data.cluster()), memory, false);
       return result;
     }
   }

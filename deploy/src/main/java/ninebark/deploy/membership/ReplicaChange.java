@@ -65,7 +65,9 @@ record ReplicaChange(DataFolder folder, Machine self) {
   /** Opens a standalone replica with its mirrors, which restore it if it was lost. */
   RaftIndex openStandalone(RocksMemory memory) throws IOException {
     return open(
-        folder.index(), Optional.of(IndexMirrors.open(folder.index(), disks(), memory)), memory);
+        folder.index(),
+        Optional.of(IndexMirrors.open(folder.index(), disks(), memory, folder::requestHold)),
+        memory);
   }
 
   private static RaftIndex open(Path home, Optional<IndexMirrors> mirrors, RocksMemory memory)

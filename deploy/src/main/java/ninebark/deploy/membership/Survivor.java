@@ -177,7 +177,7 @@ public final class Survivor implements AutoCloseable {
   /**
    * The origin of the copied rows, as the operator reads it, and the time of their newest change.
    */
-  private record Source(String name, Instant newest) {}
+  private record Source(String name, Instant newest, boolean isNewest) {}
 
   private Source copyRows() throws IOException {
     boolean isBehind = change.newerMirrors(ownDisks(), memory).isPresent();
@@ -192,7 +192,8 @@ public final class Survivor implements AutoCloseable {
           isBehind
               ? "the replica of this machine, although its mirrors were NEWER. They cannot be read, so mount their drives first if these still exist"
               : "the replica of this machine",
-          newest);
+          newest,
+          !isBehind);
     } catch (DamagedIndexException damaged) {
       return copyMirror().orElseThrow(() -> damaged);
     }
@@ -201,7 +202,7 @@ public final class Survivor implements AutoCloseable {
   private Optional<Source> copyMirror() throws IOException {
     return IndexMirrors.ofMember(folder.index(), ownDisks(), memory)
         .copyRows(folder.indexCopy())
-        .map(found -> new Source("a mirror of this machine", found.newest()));
+        .map(found -> new Source("a mirror of this machine", found.newest(), true));
   }
 
   private boolean continueAs(ReplicaMode next, String result, Predicate<String> consent)
@@ -222,7 +223,7 @@ public final class Survivor implements AutoCloseable {
     change.createDraft(next, memory);
     change.install();
     // Drives from other machines may have the mirrors of those machines.
-    IndexMirrors.supersede(folder.index(), change.disks(), memory);
+    IndexMirrors.supersede(folder.index(), change.disks(), memory, source.isNewest);
     return true;
   }
 

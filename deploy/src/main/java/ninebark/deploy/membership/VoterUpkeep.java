@@ -14,6 +14,7 @@ import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -102,8 +103,12 @@ public final class VoterUpkeep implements Worker.Owner, AutoCloseable {
                   folder.index()));
       return newer.isEmpty();
     }
+    if (newer.isEmpty() && IndexFolder.hasLog(folder.index())) {
+      IndexMirrors.requireQuorum(folder.index(), change.ownDisks(versions));
+    }
     try {
       if (newer.isPresent()) {
+        newer.get().beforeKeeping(folder::requestHold);
         newer.get().restore("it is missing, damaged or outdated");
       }
     } catch (IOException unreadable) {

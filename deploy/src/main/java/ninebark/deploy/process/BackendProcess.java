@@ -76,7 +76,7 @@ public final class BackendProcess implements ServerProcess {
       disks = MemberBackend.serveDisks(inputs, place.member(), memory);
     }
     resources.add(keyUpkeep(keys)).start(resources.activity());
-    DiskFolders.deleteSubstitutes(place.folder(), config);
+    DiskFolders.settle(place.folder(), config);
     var voter = backend.flatMap(MemberBackend::voter);
     resources.workers().bind(meters);
     var root = place.folder().root();

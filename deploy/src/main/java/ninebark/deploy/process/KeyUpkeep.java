@@ -77,6 +77,7 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
   private Duration run() {
     data.secrets().ifPresent(SecretFiles::repairIfDue);
     try {
+      data.placePendingHold();
       var rows =
           data.index.query(new Query.ListReports(ROWS)).stream()
               .collect(Collectors.toMap(Report::name, Report::text));

@@ -155,6 +155,8 @@ final class MemberBackend implements StoreBackend {
         folder.index(),
         () -> SecretFiles.soundAmong(local, member.file().get().disks()),
         this::needsMirrors,
+        () -> member.machines().members(ProcessRole.INDEX).size() == 1,
+        folder::requestHold,
         memory,
         IndexLimits.DEFAULT.deviceTimeout().dividedBy(2).plus(inputs.config().disk().spinUpTime()));
   }

@@ -56,7 +56,10 @@ final class ServerBackend implements StoreBackend {
     var resources = inputs.resources();
     mirrors =
         IndexMirrors.open(
-            folder.index(), LocalDisks.findDisks(folder.root(), folder.cluster()), memory);
+            folder.index(),
+            LocalDisks.findDisks(folder.root(), folder.cluster()),
+            memory,
+            folder::requestHold);
     mirrors.allowSpinUp(config.disk().spinUpTime());
     index =
         resources.add(

@@ -12,6 +12,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.metadata.mirror.MissingDrivesException;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
@@ -37,6 +39,9 @@ public record ServerLoop(
 
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
+  /** A start that waits for drives is repeated after this many looks at their folders. */
+  private static final int LOOKS_PER_START = 10;
+
   /** Learns of each start and of the end of its server. */
   public interface Listener {
     void started(ServerProcess process) throws IOException, ConfigException;
@@ -55,6 +60,9 @@ public record ServerLoop(
         try {
           serve(listener, failure);
           reported = Optional.empty();
+        } catch (MissingDrivesException missing) {
+          LOG.error("{}", Failures.describe(missing));
+          awaitOtherDrives();
         } catch (IOException | RuntimeException refused) {
           var shortage = Shortage.of(refused).or(failure::shortage);
           if (shortage.isEmpty()) {
@@ -73,6 +81,17 @@ public record ServerLoop(
       }
     } finally {
       signal.closed();
+    }
+  }
+
+  /** Returns when a drive has come or gone, or after a while, because a drive may also recover. */
+  private void awaitOtherDrives() throws InterruptedException {
+    var before = DiskFolders.present(settings);
+    for (int count = 0; count < LOOKS_PER_START && !signal.isStopping(); count++) {
+      signal.pause(RETRY_INTERVAL);
+      if (!before.equals(DiskFolders.present(settings))) {
+        return;
+      }
     }
   }
 

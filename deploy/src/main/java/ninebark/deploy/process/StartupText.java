@@ -37,6 +37,9 @@ public final class StartupText {
     line(text, "secret key", secret(store, terminal));
     store.machine().ifPresent(self -> machine(text, self));
     line(text, "data", store.data().root().toAbsolutePath().normalize() + store.indexPlace());
+    if (store.isNew()) {
+      line(text, "store", "NEW and empty; if you expected objects, stop it and mount their drives");
+    }
     line(text, "usable space", new StatusSummary(status).usableSpace());
     line(text, "may fail", new StatusSummary(status).mayFail());
     store.unusedDisks().forEach(sentence -> wrapped(text, "unused", sentence));

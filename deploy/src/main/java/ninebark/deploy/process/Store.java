@@ -218,6 +218,11 @@ public final class Store implements ServerProcess {
     return data.mirrors().filter(all -> !all.disks().isEmpty()).isPresent();
   }
 
+  /** Returns true if this start has created the store. */
+  boolean isNew() {
+    return data.isNew;
+  }
+
   public Codecs.Speed codecSpeed() {
     return Codecs.measure(Codecs.best(data.classes.kind(StorageClasses.STANDARD).scheme()));
   }

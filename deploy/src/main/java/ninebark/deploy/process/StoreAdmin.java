@@ -75,7 +75,6 @@ import ninebark.deploy.membership.VoterUpkeep;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.KeyServiceMonitor;
 import ninebark.deploy.setup.credentials.MetricsToken;
-import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.deploy.setup.plan.Planning;
 import ninebark.gateway.Gateway;
 import ninebark.gateway.SelfRequest;
@@ -197,7 +196,7 @@ final class StoreAdmin {
             MetricsToken.obtain(inputs.environment(), data.folder.root(), data.rootKeys));
     gateway.minio().completeStart(startedStore());
     resources.add(() -> listener.close(Duration.ZERO));
-    resources.add(localServer().publish());
+    resources.add(localServer().publish(config.data()));
     // Until now, the data folder would have sent a script to the addresses of the previous start.
     readiness.beginServing();
   }
@@ -460,10 +459,7 @@ final class StoreAdmin {
             this::slowParts,
             this::memberStatus,
             () -> data.mirrors().map(IndexMirrors::state).orElse(IndexMirrors.State.COMPLETE),
-            Optional.of(config.data())
-                .filter(
-                    folder ->
-                        !folder.equals(data.folder.root()) && !DiskFolders.hasDataOnDisk(config)),
+            data::folderStatus,
             data.index,
             workers.scrubber,
             workers.lifecycle,

@@ -6,13 +6,16 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import ninebark.deploy.admin.client.LocalServer;
 import ninebark.deploy.admin.status.Links;
+import ninebark.deploy.admin.status.OwnFolders;
 import ninebark.deploy.membership.Admission;
 import ninebark.deploy.membership.ClusterIdentity;
 import ninebark.deploy.membership.Member;
@@ -36,7 +39,9 @@ import ninebark.metadata.AccountId;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.recovery.RecoveredHold;
 import ninebark.metadata.time.Timekeeper;
 import ninebark.storagenode.DataCipher;
@@ -54,9 +59,13 @@ import ninebark.storagenode.stripe.StripeClock;
 import ninebark.storagenode.task.DiskTasks;
 import ninebark.storagenode.task.TaskRunner;
 import ninebark.storagenode.wire.StorageNodes;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The first part of a {@link Store}: data folder, keys, index and disks. */
 final class StoreData {
+  private static final Logger LOG = LoggerFactory.getLogger(StoreData.class);
+
   /**
    * Canonical id of the root account. It is the same in every store, so that a restored data folder
    * keeps its owner.
@@ -65,10 +74,16 @@ final class StoreData {
       new AccountId("0788a0563363868e1522f8338cbb3826fa1395f441b5b5b75448f5093cef7275");
 
   private final NinebarkConfig config;
+  private final StoreClock clock;
+  private final KeptFolderList kept = new KeptFolderList(this::ownFolders);
   private final StoreBackend.Shards shards;
   private volatile Optional<SecretFiles> secrets = Optional.empty();
 
   final DataFolder folder;
+
+  /** True if this start has created the store. */
+  final boolean isNew;
+
   final MemberServer memberServer;
   final Admission.StoreKeys keys;
   final StoreBackend backend;
@@ -92,7 +107,7 @@ final class StoreData {
   StoreData(Store.Inputs inputs, StorePlace place, Consumer<Throwable> panic)
       throws IOException, ConfigException {
     config = inputs.config();
-    var clock = inputs.clock();
+    clock = inputs.clock();
     var resources = inputs.resources();
     folder = place.folder();
     memberServer = place.memberServer();
@@ -102,6 +117,10 @@ final class StoreData {
         place instanceof StorePlace.InCluster
             || Files.exists(folder.index())
             || LocalDisks.wereUsed(folder.root());
+    isNew = !exists;
+    if (isNew) {
+      LOG.info("found no store in {}, so this start creates a new, empty store", folder.root());
+    }
     rootKeys = exists ? rootKey.require(this::repairSecrets) : rootKey.obtain(this::repairSecrets);
     cipher = new DataCipher(rootKeys);
     credentials = obtainCredentials(inputs.environment(), credentialsFile());
@@ -120,12 +139,7 @@ final class StoreData {
     index = new WatchedIndex(backend.index(), config.disk().spinUpTime(), System::nanoTime);
     time = backend.time();
     hold = new RestoreHold(index);
-    if (Files.exists(folder.pendingHold())) {
-      var lastChange = Instant.ofEpochMilli(index.query(new Query.ReadClock()).millis());
-      RecoveredHold.place(index, lastChange, clock.instant());
-      Files.delete(folder.pendingHold());
-    }
-
+    placePendingHold();
     tiers = resources.add(new Tiers(index, cipher, S3Provider::new, clock, inputs.meters()));
     shards = backend.openShards(tiers);
     // A new store has got its feature level with its first map.
@@ -137,6 +151,34 @@ final class StoreData {
     joiningDisks = shards.joining();
     creationTimes = new StripeClock(clock);
     creationTimes.setGcWatermark(index.query(new Query.ReadGcWatermark()));
+  }
+
+  /** Puts the store on hold after a recovery, or after another history was found on a drive. */
+  void placePendingHold() throws IOException {
+    if (Files.exists(folder.pendingHold())) {
+      var lastChange = Instant.ofEpochMilli(index.query(new Query.ReadClock()).millis());
+      RecoveredHold.place(index, lastChange, clock.instant());
+      Files.deleteIfExists(folder.pendingHold());
+      kept.forget();
+    }
+  }
+
+  private Set<Path> ownFolders() {
+    var all = new HashSet<>(Set.of(folder.root()));
+    shards.own().stream()
+        .flatMap(local -> local.sound().stream())
+        .forEach(disk -> all.add(Path.of(disk.drive().folder())));
+    return all;
+  }
+
+  OwnFolders folderStatus() {
+    return new OwnFolders(
+        Optional.of(config.data())
+            .filter(named -> !named.equals(folder.root()) && !DiskFolders.hasDataOnDisk(config)),
+        mirrors()
+            .or(() -> cluster().flatMap(own -> own.mirrors).flatMap(MemberMirrors::current))
+            .flatMap(IndexMirrors::awaitedDrives),
+        kept.get());
   }
 
   static RootCredentials obtainCredentials(Map<String, String> environment, Path file)
@@ -184,7 +226,9 @@ final class StoreData {
                   listed,
                   config.disk().sleep()));
       repairSecrets();
-      DiskFolders.deleteSubstitutes(folder, config);
+      DiskFolders.settle(folder, config);
+      kept.forget();
+      placePendingHold();
     }
   }
 
@@ -203,15 +247,15 @@ final class StoreData {
 
   /** Makes the keys and the index independent of disks that have just left the cluster map. */
   void forgetRemovedDisks(List<DiskId> removed) throws IOException {
+    if (mirrors().isPresent()) {
+      mirrors().get().recountDevices();
+    }
     if (disks instanceof LocalDisks local) {
       for (var disk : removed) {
         local.remove(disk);
       }
     }
     repairSecrets();
-    if (mirrors().isPresent()) {
-      mirrors().get().recountDevices();
-    }
   }
 
   /** Returns the settings that a storage class has now. */

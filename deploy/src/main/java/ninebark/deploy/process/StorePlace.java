@@ -43,6 +43,7 @@ sealed interface StorePlace {
       OpenResources resources,
       Consumer<Throwable> panic)
       throws IOException, ConfigException {
+    DiskFolders.requireQuorumForNewFolder(config);
     var opened = resources.add(DiskFolders.open(config));
     LastMember.convert(opened, config);
     var membership = Joining.run(opened, config, growing.options(), environment);

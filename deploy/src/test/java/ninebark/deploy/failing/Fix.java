@@ -9,9 +9,9 @@ enum Fix {
   STORED_SET(
       "ONE_DRIVE,FIRST_START,ENOSPC,ONCE,create:system/data/index/mirrors.new",
       "no shortage may make outdated",
-      "metadata/src/main/java/ninebark/metadata/mirror/IndexMirrors.java",
-      "proposed = newest(List.of(set, proposed))",
-      "set = proposed = newest(List.of(set, proposed))"),
+      "metadata/src/main/java/ninebark/metadata/mirror/Witnesses.java",
+      "set.write(replicaSet);",
+      "content = new Content(content.proposals, set); set.write(replicaSet);"),
 
   /** Each failed write of the index ended the process. */
   OUTLASTED_SHORTAGE(

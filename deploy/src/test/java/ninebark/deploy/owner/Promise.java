@@ -92,7 +92,7 @@ record Promise(
       rack.destroy(victim);
     }
     rack.computers.removeIf(one -> one.volumes().stream().noneMatch(rack::works));
-    if (losesDataFolder && status.announcesRecoveryAfter(victims.size())) {
+    if (status.announcesRecoveryAfter(victims.size()) && (losesDataFolder || rack.lacksQuorum())) {
       rack.recoverIndex();
     }
     var services = rack.turnOn(rack.computers);

@@ -15,9 +15,11 @@ import java.util.regex.Pattern;
 import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Waiting;
+import ninebark.storagenode.shard.LocalDisks;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The machines and drives that an owner has, and the servers that run on them. Threads: one. */
@@ -128,7 +130,15 @@ final class Rack {
         Files.copy(keyCopy(), Path.of(missing.group(1)));
       }
     }
-    CommandOutput.recover("index", "--config=" + config);
+    CommandOutput.recover("index", "--yes", "--config=" + config);
+  }
+
+  /** Returns true if the only server would wait for drives. */
+  boolean lacksQuorum() throws Exception {
+    try (var data = DiskFolders.open(ConfigFile.read(configFile(computers.getFirst())))) {
+      var disks = LocalDisks.findDisks(data.root(), data.cluster());
+      return IndexMirrors.givenUpByRecovery(data.index(), disks).isPresent();
+    }
   }
 
   Path keyCopy() {

@@ -11,7 +11,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +20,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
@@ -36,7 +34,6 @@ import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.state.IndexStateMachine;
 import ninebark.metadata.state.QueryEvaluator;
-import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.FailureDomains;
@@ -49,9 +46,8 @@ import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.DriveUse;
-import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
-import ninebark.storagenode.file.Reserve;
+import ninebark.storagenode.file.LocalDigits;
 import ninebark.storagenode.file.StalledDevices;
 import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
@@ -65,7 +61,9 @@ import org.slf4j.event.Level;
  * mirror.
  *
  * <p>A mirror that cannot be written leaves the {@link MirrorSet} before the next entry is applied,
- * and another disk takes its place.
+ * and another disk takes its place. The set changes only with a quorum of the drives ({@link
+ * SetChanges}), so entries wait while too many drives are missing. {@link StartDecision} decides a
+ * start.
  *
  * <p>A mirror is <em>joining</em> while its first copy of the rows is written, and protects nothing
  * yet. It is <em>complete</em> once a new set names it, and from then on entries wait for it. It is
@@ -88,14 +86,10 @@ import org.slf4j.event.Level;
 public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IndexMirrors.class);
   private static final int MIN_MIRROR_COUNT = 2;
-  private static final String OWN_DEVICE = "";
-  private static final String FOLDER = "index-mirror";
-  private static final String SET_FILE = "set";
-  private static final String OWN_SET_FILE = "mirrors";
+  private static final String OWN_DEVICE = Witnesses.OWN_DEVICE;
   static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final Duration FIRST_POLL_INTERVAL = Duration.ofMillis(20);
   private static final Duration FIRST_MIRROR_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
   /** A mirror on the replica's own device leaves this space free, before the index needs it. */
   private static final long SPARE_BYTES = 2 * IndexFolder.MIN_FREE_BYTES;
@@ -105,7 +99,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       Comparator.comparing(disk -> disk.disk().toString());
 
   private final Path home;
-  private final Drive homeDrive;
+  private final Witnesses witnesses;
   private final RocksMemory memory;
   private volatile Supplier<List<DiskLocation>> disks;
   private volatile Predicate<Drive> isFast = _ -> false;
@@ -126,35 +120,16 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   /** Disks whose mirrors were dropped, the last one last. Other disks are tried first. */
   private final List<DiskId> failed = new ArrayList<>();
 
-  /** Disks to which the set is being written. */
-  private final Set<DiskId> storing = ConcurrentHashMap.newKeySet();
+  /** False while other replicas of a Raft group keep this one from beginning another history. */
+  private volatile BooleanSupplier isOnlyReplica = () -> true;
 
-  /** A disk on one drive. A new drive takes over the id of the disk, but none of its files. */
-  private record Incarnation(DiskId disk, UUID id) {
-    static Incarnation of(DiskLocation disk) {
-      return new Incarnation(disk.disk(), disk.incarnation());
-    }
-  }
+  /** The disk from which the replica was just restored. Other mirrors may be damaged. */
+  private Optional<DiskId> source = Optional.empty();
 
-  /** The newest set that each disk was asked to store. */
-  private final Map<Incarnation, MirrorSet> sent = new ConcurrentHashMap<>();
+  /** The drives for which an entry waits, as text. */
+  private volatile Optional<String> awaited = Optional.empty();
 
-  /** Disks that have failed to store the set, and are asked again. */
-  private final Set<DiskLocation> withoutSet = ConcurrentHashMap.newKeySet();
-
-  /** True after the replica was abandoned: its threads may go on, but must change nothing. */
-  private volatile boolean abandoned;
-
-  /** The newest set that the replica has stored. No disk ever gets a newer one. */
-  private volatile MirrorSet set = MirrorSet.NONE;
-
-  /** The last set that the replica has tried to store. A failed write may have taken effect. */
-  private MirrorSet proposed = MirrorSet.NONE;
-
-  private Reserve reserve = Reserve.NONE;
-
-  /** True if the next start must restore the replica. */
-  private boolean isReplicaDamaged;
+  private volatile boolean isClosing;
 
   /** True if disks on the replica's own device may have files of mirrors that are not used. */
   private boolean hasUnusedFiles = true;
@@ -179,6 +154,11 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   public record State(
       int missingCount, boolean hasOtherDevices, boolean isMirrored, List<DiskId> disks) {
     public static final State COMPLETE = new State(0, true, true, List.of());
+  }
+
+  /** Work that must be durable before a copy of another history is set aside. */
+  public interface BeforeKeeping {
+    void run() throws IOException;
   }
 
   /**
@@ -209,10 +189,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   private IndexMirrors(Path home, List<DiskLocation> disks, RocksMemory memory) throws IOException {
     this.home = home;
-    homeDrive = Drives.of(Files.exists(home) ? home : home.toAbsolutePath().getParent());
     this.disks = () -> disks;
     this.memory = memory;
-    set = newest(sets().values());
+    witnesses = new Witnesses(home, disks);
   }
 
   /**
@@ -220,16 +199,36 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    *
    * @param home the folder of the replica
    * @param disks the disks that can be read, with their drives
-   * @throws IOException if the replica must be restored, but too few disks can be read
+   * @throws MissingDrivesException if other drives could continue another history
    */
-  public static IndexMirrors open(Path home, List<DiskLocation> disks, RocksMemory memory)
+  public static IndexMirrors open(
+      Path home, List<DiskLocation> disks, RocksMemory memory, BeforeKeeping beforeKeeping)
       throws IOException {
+    requireQuorum(home, disks);
     var mirrors = new IndexMirrors(home, disks, memory);
+    mirrors.beforeKeeping(beforeKeeping);
     mirrors.replaceDamaged();
     if (!mirrors.isCurrent()) {
       mirrors.restore("it is missing, damaged or outdated");
     }
     return mirrors;
+  }
+
+  /** Refuses to go on if other drives could continue another history, and changes nothing. */
+  public static void requireQuorum(Path home, List<DiskLocation> disks) throws IOException {
+    var missing = new Witnesses(home, disks).decide(disks).missing();
+    if (!missing.isEmpty()) {
+      throw new MissingDrivesException(missing);
+    }
+  }
+
+  private StartDecision decide() throws IOException {
+    return witnesses.decide(disks.get());
+  }
+
+  /** Returns the newest set that any drive may have. */
+  private MirrorSet set() {
+    return witnesses.changes().set();
   }
 
   /**
@@ -255,22 +254,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   /** Returns true if no mirror has entries that the replica lacks. */
   private boolean isCurrent() throws IOException {
-    if (!IndexFolder.exists(home)) {
-      return set.equals(MirrorSet.NONE);
-    }
-    if (set.equals(MirrorSet.NONE) && Files.notExists(ownSet())) {
-      return true;
-    }
-    var own = readSet(ownSet(), Level.WARN);
-    set = own.filter(found -> found.epoch() > set.epoch()).orElse(set);
-    return own.equals(Optional.of(set));
-  }
-
-  /** Returns the set in a file; empty if the file is missing or damaged. */
-  private static Optional<MirrorSet> readSet(Path file, Level ofDamage) throws IOException {
-    return Damage.readIfSound(
-        () -> MirrorSet.read(file),
-        damage -> LOG.atLevel(ofDamage).setCause(damage).log("{}: cannot be read", file));
+    return IndexFolder.exists(home) ? decide().isReplicaCurrent() : set().equals(MirrorSet.NONE);
   }
 
   /** Returns what was read from the mirror on a disk; empty if the mirror is damaged. */
@@ -286,21 +270,12 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   }
 
   private Path ownSet() {
-    return home.resolve(OWN_SET_FILE);
+    return SetFiles.ofReplica(home);
   }
 
   /** Returns the name of the replica's set while the replica is known to be damaged. */
   private Path damagedSet() {
     return home.resolve("mirrors-of-damaged");
-  }
-
-  /** Returns the copy of the set that survives the loss of the replica's folder alone. */
-  private Path ownSetCopy() {
-    return setCopy(home);
-  }
-
-  private static Path setCopy(Path home) {
-    return home.resolveSibling(home.getFileName() + "-mirrors");
   }
 
   /**
@@ -310,7 +285,13 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    * @param home the folder of the replica, which may be missing
    */
   public static long epoch(Path home) throws IOException {
-    return readSet(setCopy(home), Level.DEBUG).map(MirrorSet::epoch).orElse(0L);
+    return SetFiles.readSet(SetFiles.beside(home).set()).map(MirrorSet::epoch).orElse(0L);
+  }
+
+  /** Returns true if a replica has all acknowledged changes of a former replica of its store. */
+  public static boolean supersedes(Path home, Path former) throws IOException {
+    return new Witnesses(home, List.of())
+        .supersedes(new Witnesses(former, List.of()).ofDataFolder());
   }
 
   /**
@@ -319,8 +300,8 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    */
   private Map<String, DiskLocation> devices() {
     var devices = new LinkedHashMap<String, DiskLocation>();
-    var mirrored = set.disks();
-    var replica = Path.of(homeDrive.folder());
+    var mirrored = set().disks();
+    var replica = Path.of(witnesses.homeDrive().folder());
     var tree = FailureDomains.ofServer(disks.get());
     var sorted =
         tree.folders().stream()
@@ -330,44 +311,17 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
                     .thenComparing(BY_ID))
             .toList();
     for (var disk : sorted) {
-      devices.putIfAbsent(device(tree, disk), disk);
+      devices.putIfAbsent(witnesses.device(tree, disk), disk);
     }
     return devices;
   }
 
   private static Path folder(DiskLocation disk) {
-    return Path.of(disk.drive().folder());
+    return SetFiles.diskFolder(disk);
   }
 
   private static Path mirrorFolder(DiskLocation disk) {
-    return folder(disk).resolve(FOLDER);
-  }
-
-  /** Returns the name of a disk's physical drive, or {@link #OWN_DEVICE} if it has the replica. */
-  private String device(FailureDomains tree, DiskLocation disk) {
-    var drive = tree.drive(disk.disk());
-    return tree.driveBelow(homeDrive).equals(Optional.of(drive)) ? OWN_DEVICE : drive.name();
-  }
-
-  /** Returns the newest readable set of each device. */
-  private Map<String, MirrorSet> sets() throws IOException {
-    var found = new HashMap<String, MirrorSet>();
-    var tree = FailureDomains.ofServer(disks.get());
-    for (var disk : tree.folders()) {
-      addSet(found, device(tree, disk), mirrorFolder(disk).resolve(SET_FILE));
-    }
-    addSet(found, OWN_DEVICE, ownSetCopy());
-    return found;
-  }
-
-  private static void addSet(Map<String, MirrorSet> found, String device, Path file)
-      throws IOException {
-    readSet(file, Level.DEBUG)
-        .ifPresent(read -> found.merge(device, read, (one, other) -> newest(List.of(one, other))));
-  }
-
-  private static MirrorSet newest(Collection<MirrorSet> sets) {
-    return sets.stream().max(Comparator.comparingLong(MirrorSet::epoch)).orElse(MirrorSet.NONE);
+    return SetFiles.mirrorFolder(disk);
   }
 
   /**
@@ -377,20 +331,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    *     cannot be read
    */
   public void restore(String reason) throws IOException {
-    var found = sets().values();
-    var newest = newest(found);
-    if (found.size() * 2 <= newest.deviceCount()) {
-      throw new IOException(
-          "the index in "
-              + home
-              + " cannot be used ("
-              + reason
-              + "). It is restored by itself from a mirror if more than half of its "
-              + newest.deviceCount()
-              + " devices can be read, found "
-              + found.size()
-              + ". Mount the missing disks; if they are lost for good, run 'ninebark recover store' (or only its first step, 'ninebark recover index')");
-    }
+    requireQuorum(home, disks.get());
     if (restoreNewest(reason).isEmpty()) {
       throw new IOException(
           "the index in "
@@ -409,16 +350,45 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   /**
    * Restores a missing or outdated replica from the newest readable mirror, although disks that
-   * cannot be read may have a newer one.
+   * cannot be read may have a newer one. If the replica is current afterwards, the drives for which
+   * a start would wait are given up.
    *
    * @return empty if the replica is current or if there is no mirror
    */
   public static Optional<Restored> recover(Path home, List<DiskLocation> disks, RocksMemory memory)
       throws IOException {
     var mirrors = new IndexMirrors(home, disks, memory);
-    return mirrors.isCurrent()
-        ? Optional.empty()
-        : mirrors.restoreNewest("an operator recovers it");
+    var start = mirrors.decide();
+    if (!start.missing().isEmpty()) {
+      mirrors.replaceDamaged();
+    }
+    var restored =
+        mirrors.isCurrent()
+            ? Optional.<Restored>empty()
+            : mirrors.restoreNewest("an operator recovers it");
+    if (!start.missing().isEmpty() && mirrors.isCurrent()) {
+      mirrors.branch(start.newest().epoch(), mirrors.source.map(List::of).orElse(start.mirrors()));
+    }
+    return restored;
+  }
+
+  /** Returns the drives that {@link #recover} would give up, as text, and changes nothing. */
+  public static Optional<String> givenUpByRecovery(Path home, List<DiskLocation> disks)
+      throws IOException {
+    var start = new Witnesses(home, disks).decide(disks);
+    boolean hasCopy =
+        !start.mirrors().isEmpty() || (start.isReplicaCurrent() && IndexFolder.exists(home));
+    return Optional.of(start.missing())
+        .filter(missing -> hasCopy && !missing.isEmpty())
+        .map(MissingDrivesException::names);
+  }
+
+  /** Begins a history on the present drives, which has the changes up to an epoch. */
+  private void branch(long epoch, List<DiskId> kept) throws IOException {
+    witnesses.changes().branchAfter(epoch);
+    witnesses.timeout = StalledDevices.TIMEOUT;
+    witnesses.publish(disks.get(), kept);
+    witnesses.end();
   }
 
   /** Returns what {@link #recover} would return, and changes nothing. */
@@ -434,10 +404,15 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   /** Gives the mirrors of a closed replica to a new replica that continues from the same rows. */
   public static void passOn(Path home, Path successor) throws IOException {
-    if (Files.exists(home.resolve(OWN_SET_FILE))) {
-      Folders.sync(Files.copy(home.resolve(OWN_SET_FILE), successor.resolve(OWN_SET_FILE)));
+    if (Files.exists(SetFiles.ofReplica(home))) {
+      Folders.sync(Files.copy(SetFiles.ofReplica(home), SetFiles.ofReplica(successor)));
       Folders.sync(successor);
     }
+  }
+
+  /** Sets the work that precedes the keeping of another history. */
+  public void beforeKeeping(BeforeKeeping work) {
+    witnesses.beforeKeeping = work;
   }
 
   /** Finds the mirrors of a replica in a Raft group, and changes nothing. */
@@ -453,21 +428,24 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    * @param lastOwn index of the last entry in the replica's log; empty if it is missing or damaged
    */
   public boolean mayBeAheadOf(OptionalLong lastOwn) throws IOException {
-    // A recovery supersedes the mirrors by a set without any, which this call takes over.
     // A member may have no set, although a disk has kept that of the single server.
-    boolean knowsOlderSet = !isCurrent() && readSet(ownSet(), Level.DEBUG).isPresent();
+    boolean knowsOlderSet = !isCurrent() && ownEpoch() > 0;
     return hasMirrors()
         && (knowsOlderSet || lastOwn.isEmpty() || anyEndsAfter(lastOwn.getAsLong()));
   }
 
+  private long ownEpoch() throws IOException {
+    return SetFiles.readSet(ownSet()).map(MirrorSet::epoch).orElse(0L);
+  }
+
   /** Returns the folders of the current mirrors that can be read. */
   public List<Path> readableFolders() throws IOException {
-    return complete(set).stream().map(IndexMirrors::mirrorFolder).toList();
+    return complete().stream().map(IndexMirrors::mirrorFolder).toList();
   }
 
   private boolean anyEndsAfter(long index) throws IOException {
     for (var disk : disks.get()) {
-      if (set.disks().contains(disk.disk())
+      if (set().disks().contains(disk.disk())
           && readMirror(disk, () -> Mirror.end(mirrorFolder(disk), index).index() > index)
               .orElse(false)) {
         return true;
@@ -478,7 +456,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   /** Copies the rows of the newest readable mirror into a new folder, and changes nothing else. */
   public Optional<Restored> copyRows(Path into) throws IOException {
-    for (var disk : complete(newest(sets().values()))) {
+    for (var disk : complete()) {
       var restored = readMirror(disk, () -> new Restored(disk, copyRows(mirrorFolder(disk), into)));
       if (restored.isPresent()) {
         return restored;
@@ -487,19 +465,23 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     return Optional.empty();
   }
 
-  /** Marks a replica that was recovered by other means as newer than all mirrors. */
-  public static void supersede(Path home, List<DiskLocation> disks, RocksMemory memory)
+  /**
+   * Marks a replica that was recovered by other means as newer than all mirrors.
+   *
+   * @param isComplete false if the mirrors may have changes that it lacks, so that they are kept
+   */
+  public static void supersede(
+      Path home, List<DiskLocation> disks, RocksMemory memory, boolean isComplete)
       throws IOException {
     var mirrors = new IndexMirrors(home, disks, memory);
-    if (!mirrors.set.equals(MirrorSet.NONE)) {
-      mirrors.set.recovered(List.of()).write(mirrors.ownSet());
+    if (!mirrors.set().equals(MirrorSet.NONE)) {
+      mirrors.branch(isComplete ? mirrors.set().epoch() : mirrors.ownEpoch(), List.of());
     }
   }
 
   /** Restores the replica from the newest readable mirror. */
   private Optional<Restored> restoreNewest(String reason) throws IOException {
-    var newest = newest(sets().values());
-    for (var disk : complete(newest)) {
+    for (var disk : complete()) {
       LOG.warn(
           "index in {}: {}; restoring it from the mirror on disk {}, {}",
           home,
@@ -508,59 +490,63 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
           disk.drive());
       var restored = readMirror(disk, () -> new Restored(disk, build(mirrorFolder(disk))));
       if (restored.isPresent()) {
+        if (IndexFolder.hasLog(home) && !witnesses.supersedes(witnesses.ofDataFolder())) {
+          witnesses.keep(home);
+        }
+        set().write(SetFiles.ofReplica(work().resolve("index")));
         Folders.delete(home);
         Files.move(work().resolve("index"), home, StandardCopyOption.ATOMIC_MOVE);
         Folders.sync(home.toAbsolutePath().getParent());
         Folders.delete(work());
-        // The other mirrors may lack the last entry, which was never acknowledged.
-        var recovered = newest.recovered(List.of(disk.disk()));
-        recovered.write(ownSet());
-        set = recovered;
+        source = Optional.of(disk.disk());
         LOG.warn(
             "index in {}: restored, its newest change is of {}. {}",
             home,
             restored.get().newest(),
-            sharesDevice(disk)
-                ? "Only after a power failure may changes of the second after it be missing"
-                : "No acknowledged change is missing");
+            completeness(disk));
         return restored;
       }
     }
     return Optional.empty();
   }
 
-  /** Returns the readable disks with a mirror of this set, the one with most entries first. */
-  private List<DiskLocation> complete(MirrorSet newest) throws IOException {
+  private String completeness(DiskLocation mirror) throws IOException {
+    if (!decide().missing().isEmpty()) {
+      return "The missing drives may have later changes";
+    }
+    return sharesDevice(mirror)
+        ? "Only after a power failure may changes of the second after it be missing"
+        : "No acknowledged change is missing";
+  }
+
+  /**
+   * Returns the readable disks with a mirror of the newest set, the one with most entries first.
+   */
+  private List<DiskLocation> complete() throws IOException {
+    var current = decide().mirrors();
     var indexes = new LinkedHashMap<DiskLocation, Long>();
     for (var disk : disks.get()) {
-      if (newest.disks().contains(disk.disk()) && !isOld(disk, newest)) {
-        readMirror(disk, () -> Mirror.lastIndex(mirrorFolder(disk)))
-            .ifPresent(index -> indexes.put(disk, index));
+      if (current.contains(disk.disk())) {
+        readMirror(disk, () -> lastIndex(disk)).ifPresent(index -> indexes.put(disk, index));
+      } else if (set().disks().contains(disk.disk())) {
+        LOG.error(
+            "the index mirror on disk {}, {}, is not used: it is an older state of this disk",
+            disk.disk(),
+            disk.drive());
       }
     }
     return indexes.keySet().stream().sorted(Comparator.comparing(indexes::get).reversed()).toList();
   }
 
-  /**
-   * Returns true if a disk has returned to an older state: then its mirror lacks newer changes. A
-   * disk whose set cannot be read may have a complete mirror.
-   */
-  private static boolean isOld(DiskLocation disk, MirrorSet newest) throws IOException {
-    var own = readSet(mirrorFolder(disk).resolve(SET_FILE), Level.DEBUG);
-    if (own.orElse(newest).epoch() >= newest.epoch()) {
-      return false;
-    }
-    LOG.error(
-        "the index mirror on disk {}, {}, is not used: it is an older state of this disk",
-        disk.disk(),
-        disk.drive());
-    return true;
+  private static long lastIndex(DiskLocation disk) throws IOException {
+    LocalDigits.rename(mirrorFolder(disk));
+    return Mirror.lastIndex(mirrorFolder(disk));
   }
 
   private boolean sharesDevice(DiskLocation disk) {
     // The disk may have gone offline since it was chosen.
     var all = Stream.concat(disks.get().stream(), Stream.of(disk)).distinct().toList();
-    return device(FailureDomains.ofServer(all), disk).equals(OWN_DEVICE);
+    return witnesses.device(FailureDomains.ofServer(all), disk).equals(OWN_DEVICE);
   }
 
   /** Returns the folder where a restored replica is built. */
@@ -621,12 +607,15 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       MirroredRows rows, long lastOwn, Duration timeout, Consumer<Throwable> panic)
       throws IOException {
     mirrorTimeout = timeout.dividedBy(2).plus(spinUpTime);
-    reserve = rows.reserve();
+    witnesses.timeout = mirrorTimeout;
+    witnesses.reserve = rows.reserve();
+    isClosing = false;
     last = rows.applied().index();
     var usable = new ArrayList<DiskLocation>();
     var unknown = new ArrayList<byte[]>();
+    var current = source.map(List::of).orElse(decide().mirrors());
     for (var disk : disks.get()) {
-      if (set.disks().contains(disk.disk()) && isComplete(disk, lastOwn, unknown)) {
+      if (current.contains(disk.disk()) && isComplete(disk, lastOwn, unknown)) {
         usable.add(disk);
       }
     }
@@ -654,31 +643,34 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   /** Runs a round of a loop, which does not rest while a mirror or a set is on its way. */
   Duration maintain(MirroredRows rows, boolean isWanted, BackgroundLoop caller) throws IOException {
     var pause = maintain(rows, isWanted);
-    boolean isSettled =
-        joining.isEmpty() && dropped.isEmpty() && storing.isEmpty() && withoutSet.isEmpty();
+    boolean isSettled = joining.isEmpty() && dropped.isEmpty() && witnesses.isSettled();
     return isSettled ? pause : caller.dueIn(pause);
   }
 
   /** Does the same for {@link MemberMirrors}, whose group decides which entries are valid. */
   synchronized void beginInGroup(
-      Supplier<List<DiskLocation>> source, long applied, long lastOwn, Duration timeout)
+      Supplier<List<DiskLocation>> sound,
+      BooleanSupplier isAlone,
+      long applied,
+      long lastOwn,
+      Duration timeout)
       throws IOException {
-    disks = source;
+    disks = sound;
+    isOnlyReplica = isAlone;
+    witnesses.timeout = timeout;
     mirrorTimeout = timeout;
     last = applied;
-    boolean isOwn = isCurrent();
+    var current = isCurrent() ? decide().mirrors() : List.<DiskId>of();
     for (var disk : disks.get()) {
       try {
-        if (isOwn
-            && set.disks().contains(disk.disk())
-            && isComplete(disk, lastOwn, new ArrayList<>())) {
+        if (current.contains(disk.disk()) && isComplete(disk, lastOwn, new ArrayList<>())) {
           mirrors.add(mirror(disk, false));
         }
       } catch (DamagedIndexException ahead) {
         LOG.warn("the index mirror on disk {} is created again", disk.disk(), ahead);
       }
     }
-    if (!set.equals(MirrorSet.NONE)) {
+    if (!set().equals(MirrorSet.NONE)) {
       publishSet();
     }
     Folders.delete(checkpoints());
@@ -730,9 +722,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    * mirror.
    */
   public synchronized void replaceReplica() throws IOException {
-    if (!mirrors.isEmpty() && !isReplicaDamaged) {
+    if (!mirrors.isEmpty() && !witnesses.replicaSet.equals(damagedSet())) {
       Files.move(ownSet(), damagedSet(), StandardCopyOption.REPLACE_EXISTING);
-      isReplicaDamaged = true;
+      witnesses.replicaSet = damagedSet();
     }
   }
 
@@ -775,22 +767,22 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   /** Returns true if mirrors existed when the replica was opened. */
   public boolean hasMirrors() {
-    return !set.disks().isEmpty();
+    return !set().disks().isEmpty();
   }
 
   /**
    * Starts to keep the mirrors complete. Waits for the first ones, unless all disks share one
    * device or the index is large.
    *
-   * @param source returns the disks that accept writes
+   * @param sound returns the disks that accept writes
    * @param fast selects the drives that get the mirrors as long as they have room
    */
-  public void start(Supplier<List<DiskLocation>> source, Predicate<Drive> fast, Activity process)
+  public void start(Supplier<List<DiskLocation>> sound, Predicate<Drive> fast, Activity process)
       throws IOException {
     activity = process;
     isStarting = disks().isEmpty();
     isFast = fast;
-    disks = source;
+    disks = sound;
     loop.orElseThrow().start(process);
     homeCheck.orElseThrow().start();
     var others = devices();
@@ -815,7 +807,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     return mirrors.stream()
         .filter(mirror -> !mirror.sharesDevice())
         .map(Mirror::disk)
-        .filter(set.disks()::contains)
+        .filter(set().disks()::contains)
         .toList();
   }
 
@@ -825,10 +817,15 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     int missingCount = Math.min(wantedCount(), otherDeviceCount) - complete.size();
     boolean hasOthers = otherDeviceCount > 0;
     return new State(
-        Math.max(hasOthers && !withoutSet.isEmpty() ? 1 : 0, missingCount),
+        Math.max(hasOthers && witnesses.hasFailingDisk() ? 1 : 0, missingCount),
         hasOthers,
         isMirrored,
         complete);
+  }
+
+  /** Returns the folders of the drives for which all changes wait, as text. */
+  public Optional<String> awaitedDrives() {
+    return awaited;
   }
 
   /**
@@ -842,14 +839,15 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
         remove(mirror, Failures.describe(mirror.failure().get()));
       }
     }
-    sent.clear();
+    witnesses.forgetStored();
     activity.noteChange();
   }
 
-  /** Counts the devices again after a disk was removed, because a restore needs most of them. */
-  public synchronized void recountDevices() throws IOException {
-    requireInUse();
-    publishSet();
+  /**
+   * Takes disks that were removed from the cluster map out of the quorum, while they still work.
+   */
+  public void recountDevices() throws IOException {
+    followDisks();
   }
 
   /** Starts to write an entry to the mirrors, unless it was added before. */
@@ -873,20 +871,34 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       } catch (InterruptedIOException stopping) {
         throw stopping;
       } catch (IOException unusable) {
-        remove(mirror, Failures.describe(unusable));
+        awaitRemoval(mirror, Failures.describe(unusable));
       }
     }
-    requireInUse();
+    witnesses.requireInUse();
   }
 
-  private void requireInUse() throws IOException {
-    if (abandoned) {
-      throw new IOException("the index continues with another replica");
+  /** Without a quorum, the missing drives could continue from this mirror, so the entry waits. */
+  private void awaitRemoval(Mirror mirror, String reason) throws IOException {
+    while (true) {
+      try {
+        remove(mirror, reason);
+        awaited = Optional.empty();
+        return;
+      } catch (MissingDrivesException missing) {
+        if (isClosing) {
+          throw missing;
+        }
+        if (awaited.isEmpty()) {
+          LOG.error("the index accepts no changes: {}", Failures.describe(missing));
+        }
+        awaited = Optional.of(missing.drives());
+        Interruptibly.sleep(POLL_INTERVAL, "interrupted while drives were missing");
+      }
     }
   }
 
   private synchronized void remove(Mirror mirror, String reason) throws IOException {
-    requireInUse();
+    witnesses.requireInUse();
     drop(mirror);
     if (mirrors.contains(mirror)) {
       // While the stored set names the mirror, no entry may be applied without it.
@@ -923,104 +935,23 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     publishSet(mirrors);
   }
 
-  /**
-   * Stores the next set in the replica's folder, then on the disks. Most devices suffice, because a
-   * replica is only restored if most can be read. A disk with a mirror has stored the set when this
-   * returns, unless it fails: without the set, its mirror would look like an older state.
-   */
   private void publishSet(List<Mirror> included) throws IOException {
-    var devices = devices();
-    int count = devices.size() + (devices.containsKey(OWN_DEVICE) ? 0 : 1);
-    if (count == 1 && included.isEmpty() && set.equals(MirrorSet.NONE)) {
-      return;
+    if (!isOnlyReplica.getAsBoolean()) {
+      witnesses.changes().waiveQuorum();
     }
-    proposed = newest(List.of(set, proposed)).next(count, disksOf(included));
-    try (var _ = reserve.lendIfShort()) {
-      proposed.write(isReplicaDamaged ? damagedSet() : ownSet());
-      requireInUse();
-      proposed.write(ownSetCopy());
-    }
-    set = proposed;
-    var stored = new CountDownLatch(count / 2);
-    var mirrored =
-        devices.values().stream().filter(disk -> set.disks().contains(disk.disk())).toList();
-    var tried = new CountDownLatch(mirrored.size());
-    for (var disk : devices.values()) {
-      storeSet(disk, stored::countDown, mirrored.contains(disk) ? tried::countDown : () -> {});
-    }
+    witnesses.publish(disks.get(), included.stream().map(Mirror::disk).toList());
+  }
+
+  /** Lets the quorum follow the drives that work, so that they may fail one after the other. */
+  private synchronized void followDisks() throws IOException {
+    witnesses.requireInUse();
     try {
-      var deadline = Deadline.after(mirrorTimeout);
-      if (!stored.await(deadline.left().toMillis(), TimeUnit.MILLISECONDS)
-          || !tried.await(deadline.left().toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.error("too few disks have stored the set of index mirrors {}", set);
+      if (witnesses.isChangeDue(disks.get())) {
+        publishSet();
       }
-    } catch (InterruptedException stopping) {
-      throw Interruptibly.failure("interrupted while the set of mirrors was stored");
-    }
-  }
-
-  private static List<DiskId> disksOf(List<Mirror> included) {
-    return included.stream().map(Mirror::disk).toList();
-  }
-
-  /** Repeats the publication of the set, if the last one has failed. */
-  private synchronized void completeSet() throws IOException {
-    if (proposed.epoch() > set.epoch()) {
-      requireInUse();
-      publishSet();
-    }
-  }
-
-  /**
-   * Starts to store the newest set on a disk, unless the disk still stores an earlier one.
-   *
-   * @param ended called after success, after a failure, and if nothing was started
-   */
-  private void storeSet(DiskLocation disk, Runnable stored, Runnable ended) {
-    if (!storing.add(disk.disk())) {
-      LOG.warn("disk {} has not stored the last set of index mirrors yet", disk.disk());
-      ended.run();
-      return;
-    }
-    var next = set;
-    sent.put(Incarnation.of(disk), next);
-    Thread.ofPlatform()
-        .daemon()
-        .name("index-mirror-set")
-        .start(
-            () -> {
-              try (var _ = DriveUse.begin(folder(disk))) {
-                Mirror.createFolder(mirrorFolder(disk));
-                next.write(mirrorFolder(disk).resolve(SET_FILE));
-                withoutSet.remove(disk);
-                stored.run();
-              } catch (IOException offline) {
-                sent.remove(Incarnation.of(disk));
-                LOG.atLevel(withoutSet.add(disk) ? Level.WARN : Level.DEBUG)
-                    .log(
-                        "disk {} cannot store the set of index mirrors: {}",
-                        disk.disk(),
-                        Failures.describe(offline));
-              } finally {
-                storing.remove(disk.disk());
-                ended.run();
-              }
-            });
-  }
-
-  /**
-   * Stores the newest set on disks that are new or were slow, or that share their device with
-   * another disk.
-   */
-  private void storeSetEverywhere() {
-    if (!abandoned && !set.equals(MirrorSet.NONE)) {
-      var present = disks.get();
-      sent.keySet().retainAll(present.stream().map(Incarnation::of).toList());
-      withoutSet.retainAll(present);
-      present.stream()
-          .filter(
-              disk -> !storing.contains(disk.disk()) && !set.equals(sent.get(Incarnation.of(disk))))
-          .forEach(disk -> storeSet(disk, () -> {}, () -> {}));
+    } catch (MissingDrivesException missing) {
+      // All mirrors of the set still get each entry, so no history can lack one.
+      LOG.debug("the witnesses of the set stay as they are", missing);
     }
   }
 
@@ -1029,15 +960,15 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     return mirrors.isEmpty()
         && joining.isEmpty()
         && dropped.isEmpty()
-        && (!hasUnusedFiles || set.equals(MirrorSet.NONE));
+        && (!hasUnusedFiles || set().equals(MirrorSet.NONE));
   }
 
   /**
    * @param isWanted false to give up all mirrors
    */
   Duration maintain(MirroredRows rows, boolean isWanted) throws IOException {
-    completeSet();
-    storeSetEverywhere();
+    followDisks();
+    witnesses.storeEverywhere(disks.get());
     var devices = devices();
     var own = Optional.ofNullable(devices.remove(OWN_DEVICE));
     int otherCount = devices.size();
@@ -1063,19 +994,19 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     }
     dropped.removeIf(mirror -> !mirror.isInUse());
     assign(devices.values());
-    if (hasUnusedFiles && dropped.isEmpty()) {
+    if (hasUnusedFiles && dropped.isEmpty() && !witnesses.isWriting()) {
       deleteUnusedFiles();
       hasUnusedFiles = false;
     }
     otherDeviceCount = otherCount;
-    isMirrored = !mirrors.isEmpty() || !joining.isEmpty();
+    isMirrored = !mirrors.isEmpty() || !joining.isEmpty() || witnesses.isWriting();
     if (!Files.isDirectory(checkpoints())) {
       Files.createDirectories(checkpoints());
     }
     Stream.concat(mirrors.stream(), joining.stream())
         .forEach(
             mirror -> mirror.copyBaseIfDue(rows, checkpoints().resolve(mirror.disk().toString())));
-    return (isStarting || mirrors.isEmpty()) && !joining.isEmpty()
+    return (isStarting || mirrors.isEmpty()) && (!joining.isEmpty() || witnesses.isWriting())
         ? FIRST_POLL_INTERVAL
         : POLL_INTERVAL;
   }
@@ -1098,7 +1029,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     }
     for (var disk : candidates(usable, fast)) {
       boolean isBetter = slow.isPresent() && fast.contains(disk.disk()) && !hasFailed(disk);
-      if (mirrors.size() + joining.size() < wantedCount() + (isBetter ? 1 : 0) && !isUsed(disk)) {
+      if (mirrors.size() + joining.size() < wantedCount() + (isBetter ? 1 : 0)
+          && !isUsed(disk)
+          && witnesses.mayReplaceMirror(disk)) {
         join(disk);
       }
     }
@@ -1121,7 +1054,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    */
   private void deleteUnusedFiles() throws IOException {
     for (var disk : disks.get()) {
-      if (!isUsed(disk) && (relieved.remove(disk.disk()) || sharesDevice(disk))) {
+      if (!isUsed(disk)
+          && witnesses.mayReplaceMirror(disk)
+          && (relieved.remove(disk.disk()) || sharesDevice(disk))) {
         try (var _ = DriveUse.begin(folder(disk))) {
           Mirror.delete(mirrorFolder(disk));
         }
@@ -1148,7 +1083,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     }
     long free = Folders.fileSystem(home).getUsableSpace();
     long needed = exists ? 0 : mirrorBytes();
-    return free > SPARE_BYTES + needed && (exists || reserve.shortage().isEmpty());
+    return free > SPARE_BYTES + needed && (exists || witnesses.reserve.shortage().isEmpty());
   }
 
   private synchronized void join(DiskLocation disk) throws IOException {
@@ -1184,7 +1119,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    * Threads that wait for this replica's device may go on at any time later, but change nothing.
    */
   public void abandon() {
-    abandoned = true;
+    witnesses.abandon();
     end();
   }
 
@@ -1196,6 +1131,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   /** Stops to maintain the mirrors, before the disks are closed. They still receive entries. */
   @Override
   public void close() {
+    isClosing = true;
     homeCheck.ifPresent(Thread::interrupt);
     loop.ifPresent(BackgroundLoop::close);
   }
@@ -1208,18 +1144,6 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     all.forEach(Mirror::close);
     mirrors.clear();
     joining.clear();
-    awaitStored();
-  }
-
-  /** Waits until no thread writes the set to a disk, unless a device does not respond. */
-  private void awaitStored() {
-    var deadline = Deadline.after(CLOSE_TIMEOUT);
-    try {
-      while (!storing.isEmpty() && !deadline.left().isZero()) {
-        pause();
-      }
-    } catch (IOException stopping) {
-      LOG.debug("disks {} may still store the set of index mirrors", storing, stopping);
-    }
+    witnesses.end();
   }
 }

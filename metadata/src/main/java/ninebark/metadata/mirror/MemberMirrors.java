@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.background.Activity;
@@ -28,6 +29,8 @@ public final class MemberMirrors implements Worker.Owner, AutoCloseable {
   private final Path home;
   private final Supplier<List<DiskLocation>> disks;
   private final Demand demand;
+  private final BooleanSupplier isOnlyReplica;
+  private final IndexMirrors.BeforeKeeping beforeKeeping;
   private final RocksMemory memory;
   private final Duration timeout;
   private final BackgroundLoop loop;
@@ -45,17 +48,23 @@ public final class MemberMirrors implements Worker.Owner, AutoCloseable {
   /**
    * @param home the folder of the replica
    * @param disks returns the disks of this machine that accept writes
+   * @param isOnlyReplica true while no other machine keeps the history in order, so that a change
+   *     of the mirrors needs a quorum of the drives
    * @param timeout a mirror whose device does not respond for this long is dropped
    */
   public MemberMirrors(
       Path home,
       Supplier<List<DiskLocation>> disks,
       Demand demand,
+      BooleanSupplier isOnlyReplica,
+      IndexMirrors.BeforeKeeping beforeKeeping,
       RocksMemory memory,
       Duration timeout) {
     this.home = home;
     this.disks = disks;
     this.demand = demand;
+    this.isOnlyReplica = isOnlyReplica;
+    this.beforeKeeping = beforeKeeping;
     this.memory = memory;
     this.timeout = timeout;
     loop =
@@ -76,8 +85,9 @@ public final class MemberMirrors implements Worker.Owner, AutoCloseable {
   public synchronized void begin(MirroredRows rows, long lastOwn) throws IOException {
     end();
     var mirrors = IndexMirrors.ofMember(home, disks.get(), memory);
+    mirrors.beforeKeeping(beforeKeeping);
     followed = Optional.of(new Followed(mirrors, rows));
-    mirrors.beginInGroup(disks, rows.applied().index(), lastOwn, timeout);
+    mirrors.beginInGroup(disks, isOnlyReplica, rows.applied().index(), lastOwn, timeout);
   }
 
   /** Returns when every mirror has synced a committed entry. */
@@ -124,6 +134,7 @@ public final class MemberMirrors implements Worker.Owner, AutoCloseable {
   /** Stops to maintain the mirrors. They still receive entries. */
   @Override
   public void close() {
+    current().ifPresent(IndexMirrors::close);
     loop.close();
   }
 }

@@ -518,6 +518,11 @@ final class Mirror implements AutoCloseable {
         .reduce((_, newest) -> newest);
   }
 
+  /** Returns true if the folder has a complete base, which may be damaged. */
+  static boolean hasBase(Path folder) throws IOException {
+    return Files.isDirectory(folder) && base(folder).isPresent();
+  }
+
   /** Returns the index of the last entry that the mirror in this folder can restore. */
   static long lastIndex(Path folder) throws IOException {
     return MirrorLog.read(folder, baseIndex(requireBase(folder)), _ -> {});

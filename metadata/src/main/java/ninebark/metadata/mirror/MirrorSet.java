@@ -26,7 +26,6 @@ record MirrorSet(long epoch, UUID id, int deviceCount, List<DiskId> disks) {
   static final MirrorSet NONE = new MirrorSet(0, new UUID(0, 0), 0, List.of());
 
   private static final int VERSION = 1;
-  private static final long UNKNOWN_EPOCHS = 1_000_000;
   private static final Pattern LINES =
       Pattern.compile(
           "ninebark-index-mirrors 1\nepoch (\\d{1,18}) ([0-9a-f-]{36})\ndevices (\\d{1,9})\n"
@@ -34,19 +33,6 @@ record MirrorSet(long epoch, UUID id, int deviceCount, List<DiskId> disks) {
 
   MirrorSet {
     disks = List.copyOf(disks);
-  }
-
-  /** Returns the set that follows this set. */
-  MirrorSet next(int devices, List<DiskId> mirrors) {
-    return new MirrorSet(epoch + 1, UUID.randomUUID(), devices, mirrors);
-  }
-
-  /**
-   * Returns the set of a replica that was restored. Its epoch is higher than any that a disk may
-   * have that could not be read.
-   */
-  MirrorSet recovered(List<DiskId> mirrors) {
-    return new MirrorSet(epoch + UNKNOWN_EPOCHS, UUID.randomUUID(), deviceCount, mirrors);
   }
 
   static MirrorSet read(Path file) throws IOException {

@@ -127,7 +127,7 @@ class IndexMirrorsTest {
 
   private Running start(Path home, Consumer<Throwable> panic) throws IOException {
     insert("server");
-    var mirrors = IndexMirrors.open(home, disks(), memory);
+    var mirrors = IndexMirrors.open(home, disks(), memory, () -> {});
     var index =
         SelfRepairingIndex.open(
             home,
@@ -316,9 +316,13 @@ class IndexMirrorsTest {
     Files.move(folder.resolve("d1"), first);
     lose("server");
     assertThatThrownBy(this::start)
-        .hasMessageContaining("more than half of its 3 devices can be read, found 1")
-        .hasMessageContaining("Mount the missing disks");
+        .isInstanceOf(MissingDrivesException.class)
+        .hasMessageContaining("waits for the drives of " + folder.resolve("d1"));
     Files.move(first, folder.resolve("d1"));
+    // The server has run without d2, so d1 is only half of its drives.
+    assertThatThrownBy(this::start).isInstanceOf(MissingDrivesException.class);
+    assertThat(IndexMirrors.recover(home(), disks(), memory).orElseThrow().disk().drive().folder())
+        .endsWith("d1");
     try (var running = start()) {
       assertThat(has(running, bucket, "newer")).isTrue();
       running.awaitMirrors(2);

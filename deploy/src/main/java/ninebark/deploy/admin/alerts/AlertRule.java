@@ -91,6 +91,7 @@ enum AlertRule {
           REPLICA_IMPAIRED,
           INDEX_OFFLINE,
           INDEX_FULL,
+          INDEX_WAITS_FOR_DRIVES,
           INDEX_UNWRITABLE,
           STATUS_UNKNOWN,
           PARTITION_DOWN,

@@ -38,6 +38,7 @@ public record LocalServer(
   public static final String FILE = "admin.key";
 
   private static final String SEPARATOR = "=";
+  private static final String CONFIGURED = "configured-data";
 
   /** Returns the address at which clients on this machine reach a listener. */
   public static URI url(InetSocketAddress listener) {
@@ -84,7 +85,13 @@ public record LocalServer(
    * folder cannot be reached any more.
    */
   public FileChannel publish() throws IOException {
+    return publish(data);
+  }
+
+  /** Does the same for a server whose configuration names another data folder than it uses. */
+  public FileChannel publish(Path configured) throws IOException {
     var lines = new LinkedHashMap<String, Object>();
+    lines.put(CONFIGURED, configured.toAbsolutePath().normalize());
     lines.put("data", data);
     lines.put("store", store);
     lines.put("admin", admin);
@@ -97,6 +104,11 @@ public record LocalServer(
     var file = data.resolve(FILE);
     Folders.writePrivately(file, text.toString());
     return FileChannel.open(file, StandardOpenOption.READ);
+  }
+
+  /** Returns true if the configuration of the server with this file names a data folder. */
+  static boolean isConfiguredWith(Path file, Path folder) throws IOException {
+    return Files.readAllLines(file).contains(CONFIGURED + SEPARATOR + folder);
   }
 
   /** Reads the file of a server. */

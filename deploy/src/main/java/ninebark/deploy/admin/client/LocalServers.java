@@ -59,6 +59,7 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
     var network = network(self);
     var found = new ArrayList<LocalServer>();
     var others = new TreeSet<String>();
+    var named = folder.map(one -> one.toAbsolutePath().normalize());
     for (var process : javaProcesses(processes)) {
       try {
         int owner = user(process);
@@ -75,7 +76,12 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
           }
         } else if (network(process).equals(network)) {
           for (var file : openFiles(process, owner)) {
-            found.add(LocalServer.read(file));
+            var server = LocalServer.read(file);
+            if (named.isEmpty()
+                || isSame(server.data(), named.get())
+                || LocalServer.isConfiguredWith(file, named.get())) {
+              found.add(server);
+            }
           }
         }
       } catch (IOException unreadable) {
@@ -84,10 +90,6 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
           others.add("root");
         }
       }
-    }
-    if (folder.isPresent()) {
-      var named = folder.get().toAbsolutePath().normalize();
-      found.removeIf(server -> !isSame(server.data(), named));
     }
     found.sort(Comparator.comparing(server -> server.admin().toString()));
     return new LocalServers(List.copyOf(found), List.copyOf(others), user == 0);

@@ -155,17 +155,19 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
   }
 
   /**
-   * Returns a note if a failure that loses no data would keep a single server from starting. The
-   * server trusts a mirror only while it can read more than half of its drives.
+   * Returns a note if a failure that loses no data could keep a single server from starting, which
+   * needs more than half of its drives. A separate drive of the data folder counts as one of them.
    */
   Optional<Finding> manualRecovery(Collection<GroupTolerance> kinds) {
-    if (!hasDataOnDisk(ShareReport.SINGLE_SERVER)) {
+    if (report(ShareReport.SINGLE_SERVER).filter(ShareReport::hasDrives).isEmpty()) {
       return Optional.empty();
     }
     var tree = snapshot.map().domains();
+    long soundCount = soundDisks().map(tree::driveName).distinct().count();
     long fatalCount =
-        Math.max(
-            1, soundDisks().map(tree::driveName).distinct().count() - tree.drives().size() / 2);
+        hasDataOnDisk(ShareReport.SINGLE_SERVER)
+            ? Math.max(1, soundCount - tree.drives().size() / 2)
+            : Math.ceilDiv(soundCount + 1, 2);
     return Optional.of(FindingText.START_NEEDS_RECOVERY.with(Amounts.count(fatalCount, "drive")))
         .filter(_ -> kinds.stream().anyMatch(one -> remainingRedundancy(one) >= fatalCount));
   }
@@ -192,7 +194,7 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
 
   private Optional<Integer> indexLimit() {
     return switch (snapshot.replicas()) {
-      case Replicas.Single(var mirrors, _) ->
+      case Replicas.Single(var mirrors) ->
           hasDataOnDisk(ShareReport.SINGLE_SERVER)
               ? Optional.of(
                   (int) soundDisks().filter(disk -> mirrors.disks().contains(disk.disk())).count())
@@ -269,7 +271,7 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
     if (disk.isEmpty()) {
       return Optional.empty();
     }
-    if (snapshot.replicas() instanceof Replicas.Single(var mirrors, _)
+    if (snapshot.replicas() instanceof Replicas.Single(var mirrors)
         && mirrors.missingCount() > 0
         && mirrors.disks().contains(id)) {
       return Optional.of(

@@ -85,7 +85,23 @@ public enum FindingText {
   DATA_FOLDER_UNUSABLE(
       Level.WARNING,
       "the data folder {/srv/data} cannot be used, so the index is now on another drive",
-      "free space on the drive of the data folder, or repair or replace it; then restart the server"),
+      "free space on the drive of the data folder, or mount, repair or replace it; then restart the server"),
+  INDEX_WAITS_FOR_DRIVES(
+      Level.CRITICAL,
+      "the index accepts no changes, because more than half of its drives are missing or fail: {/mnt/d2, /mnt/d3}",
+      "bring these drives back; if they are lost for good, stop the server and run 'ninebark recover index'"),
+  OTHER_HISTORY_KEPT(
+      Level.WARNING,
+      "{/mnt/d2/kept-history-1a2b3c4d} is a copy of the index that may have changes which the store lacks",
+      "check your data, and then delete that folder; see deploy/docs/operations/RECOVERY.md"),
+  OTHER_STORE_KEPT(
+      Level.WARNING,
+      "{/mnt/d2/kept-other-store-1a2b3c4d} is a former data folder with another root key or of another store",
+      "move that folder off the drive, and keep it for as long as any data may need its key"),
+  AUDIT_LOG_KEPT(
+      Level.OK,
+      "{/mnt/d2/kept-audit-1a2b3c4d} has the audit log of a former data folder",
+      "no action is needed; archive or delete that folder when you like"),
   INDEX_MIRRORS_MISSING(
       Level.WARNING,
       "{1 mirror of the index is} being created",
@@ -378,8 +394,8 @@ public enum FindingText {
       "{ninebark keys root backup FILE}"),
   START_NEEDS_RECOVERY(
       Level.OK,
-      "after the failure of {2 drives}, including the drive with the data folder, no data is lost, but the server does not start by itself",
-      "in that case, run 'ninebark recover index', which asks for your copy of the root key if fewer than half of the drives are left; to avoid it, keep the data folder on a drive of its own"),
+      "after the failure of {2 drives} at once, no data is lost, but a server that was off may not start by itself",
+      "in that case, run 'ninebark recover index', which asks for your copy of the root key if fewer than half of the drives are left"),
   CERTIFICATE_EXPIRED(
       Level.CRITICAL,
       "the TLS certificate has expired: clients refuse to connect",

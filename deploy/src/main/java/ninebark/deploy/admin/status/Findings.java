@@ -87,6 +87,7 @@ final class Findings {
     var all = new Findings(snapshot, kinds);
     // Causes stand before their consequences; the sort keeps that order within a level.
     all.found.addAll(snapshot.links().findings());
+    all.found.addAll(snapshot.folders().findings());
     all.index();
     all.found.addAll(all.nodes.outages());
     snapshot.map().disks().stream().filter(disk -> !all.nodes.isDown(disk)).forEach(all::disk);
@@ -218,8 +219,7 @@ final class Findings {
 
   private void index() {
     switch (snapshot.replicas()) {
-      case Replicas.Single(var mirrors, var failedFolder) -> {
-        failedFolder.ifPresent(folder -> report(FindingText.DATA_FOLDER_UNUSABLE, folder));
+      case Replicas.Single(var mirrors) -> {
         // This process responds, so its index does.
         if (mirrors.missingCount() > 0) {
           report(

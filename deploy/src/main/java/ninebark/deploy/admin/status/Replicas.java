@@ -1,11 +1,9 @@
 package ninebark.deploy.admin.status;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionList;
@@ -31,9 +29,8 @@ sealed interface Replicas {
    * The only replica is in this process.
    *
    * @param mirrors its protection by mirrors
-   * @param failedFolder the configured data folder if the server had to use another folder
    */
-  record Single(IndexMirrors.State mirrors, Optional<Path> failedFolder) implements Replicas {}
+  record Single(IndexMirrors.State mirrors) implements Replicas {}
 
   /** The replicas as the leader reported them. */
   record Reported(List<Replica> all) implements Replicas {

@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -102,7 +101,6 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
    * @param writeStall describes a stall of this process's writes to the index
    * @param member returns the state of a cluster; empty for a single server
    * @param mirrors the protection of the only replica by mirrors
-   * @param failedFolder the configured data folder if the server had to use another folder
    * @param erasesEarly returns true while deleted data is freed before its grace period ends
    * @param networkFaultPercent see {@link FailedDisks#overdue}
    * @param scrubInterval maximum age of data that was not read
@@ -130,7 +128,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<SlowParts> slowParts,
       Supplier<Optional<MemberStatus>> member,
       Supplier<IndexMirrors.State> mirrors,
-      Optional<Path> failedFolder,
+      Supplier<OwnFolders> folders,
       Index index,
       Scrubber scrubber,
       LifecycleWorker lifecycle,
@@ -203,7 +201,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   private volatile Optional<StatusEvaluation> newest = Optional.empty();
 
   private static Replicas single(Sources sources) {
-    return new Replicas.Single(sources.mirrors().get(), sources.failedFolder());
+    return new Replicas.Single(sources.mirrors().get());
   }
 
   private StatusCollector(Sources sources, InstantSource clock, MeterRegistry meters) {
@@ -542,7 +540,8 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         sources.member().get(),
         sources.isBackgroundLeader().getAsBoolean(),
         work(known, map, disks),
-        trouble());
+        trouble(),
+        sources.folders().get());
   }
 
   private Copies readCopies() {

@@ -61,7 +61,8 @@ record StatusSnapshot(
     Optional<MemberStatus> member,
     boolean isBackgroundLeader,
     Work work,
-    Trouble trouble) {
+    Trouble trouble,
+    OwnFolders folders) {
   private static final Disk UNKNOWN =
       new Disk(DiskStatus.OFFLINE, DeviceClass.FLASH, DiskLocation.UNKNOWN_INCARNATION, false);
 

@@ -278,6 +278,11 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
     return root.resolve("hold-pending");
   }
 
+  /** Has the store put on hold, so that it erases no shard which another history may refer to. */
+  public void requestHold() throws IOException {
+    Folders.write(pendingHold(), "");
+  }
+
   /** Returns the file that exists on a single server that was the last member of a cluster. */
   public Path formerMember() {
     return root.resolve(FORMER_MEMBER);

@@ -140,6 +140,12 @@ public final class DiskFolders {
               "disks: found one folder, expected several; for a single drive, name a folder on it in 'data'"));
     }
     var identities = identities(config);
+    if (identities.isEmpty() && !DataFolder.exists(config.data())) {
+      DataDrive.requireListedMounts(
+          Stream.concat(Stream.of(config.data()), config.disks().stream()).toList(),
+          Path.of("/etc/fstab"),
+          Drives.mounts());
+    }
     var root = usableRoot(config, identities.keySet());
     boolean isNew = Files.notExists(root.resolve("FORMAT"));
     var cluster = identities.values().stream().filter(_ -> isNew).map(DiskIdentity::cluster);
@@ -162,6 +168,40 @@ public final class DiskFolders {
       data.close();
       throw failure;
     }
+  }
+
+  /**
+   * Refuses a start for which the disks of a single server are too few, before it creates a data
+   * folder and restores the root key there.
+   */
+  public static void requireQuorumForNewFolder(NinebarkConfig config) throws IOException {
+    var identities = identities(config);
+    if (identities.values().stream().map(DiskIdentity::cluster).distinct().count() != 1
+        || StalledDevices.contain(config.data().resolve(DataFolder.INDEX))
+        || DataFolder.exists(config.data())
+        || identities.keySet().stream()
+            .anyMatch(disk -> DataFolder.exists(disk.resolve(SUBSTITUTE)))
+        || hasMembership(config)) {
+      return;
+    }
+    var disks = new ArrayList<DiskLocation>();
+    identities.forEach(
+        (folder, found) ->
+            disks.add(
+                new DiskLocation(found.disk(), found.node(), found.node(), found.az(), 1)
+                    .withIncarnation(found.incarnation())
+                    .withDrive(Drives.of(folder))));
+    if (disks.stream().map(DiskLocation::disk).distinct().count() == disks.size()) {
+      IndexMirrors.requireQuorum(config.data().resolve(DataFolder.INDEX), disks);
+    }
+  }
+
+  /** Returns the folders of the configuration that show a disk or a data folder now. */
+  public static List<Path> present(NinebarkConfig config) {
+    return Stream.concat(
+            Stream.of(config.data()).filter(DataFolder::exists),
+            config.disks().stream().filter(DiskFolders::isDisk))
+        .toList();
   }
 
   /** Returns true if the data folder or the drives show that this machine belongs to a cluster. */
@@ -237,6 +277,7 @@ public final class DiskFolders {
       if (StalledDevices.contain(config.data().resolve(DataFolder.INDEX))) {
         throw new IOException(config.data() + ": its device does not respond");
       }
+      DataDrive.requireMounted(config.data(), disks);
       DataFolder.requireWritable(config.data());
       return config.data();
     } catch (AccessDeniedException | FileAlreadyExistsException mistake) {
@@ -412,15 +453,20 @@ public final class DiskFolders {
     return folder.toAbsolutePath().normalize();
   }
 
-  /** Deletes substitutes of the data folder that an earlier start has used. */
-  public static void deleteSubstitutes(DataFolder data, NinebarkConfig config) throws IOException {
+  /** Makes the data folder of a server that has started the only one that later starts can find. */
+  public static void settle(DataFolder data, NinebarkConfig config) throws IOException {
+    if (!hasDataOnDisk(config) && data.root().equals(config.data())) {
+      DataDrive.remember(data.root(), identities(config).keySet());
+    }
     for (var folder : responding(config)) {
       try {
-        if (LocalDisks.identity(folder).isPresent()) {
+        if (LocalDisks.identity(folder)
+            .filter(one -> one.cluster().equals(data.cluster()))
+            .isPresent()) {
           var substitute = folder.resolve(SUBSTITUTE);
           // The configuration may name the folder in another way, such as by a relative path.
           if (Files.exists(substitute) && !Files.isSameFile(data.root(), substitute)) {
-            Folders.delete(substitute);
+            new FormerDataFolder(substitute, data).retire();
           }
         }
       } catch (IOException offline) {

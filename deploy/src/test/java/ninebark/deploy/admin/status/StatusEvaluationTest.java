@@ -65,7 +65,7 @@ class StatusEvaluationTest {
   private final Map<DiskId, StatusSnapshot.Disk> disks = new HashMap<>();
   private final Map<String, String> nodesOffline = new HashMap<>();
   private final Map<GroupId, Set<ShardSet>> missing = new HashMap<>();
-  private Replicas replicas = new Replicas.Single(IndexMirrors.State.COMPLETE, Optional.empty());
+  private Replicas replicas = new Replicas.Single(IndexMirrors.State.COMPLETE);
   private Instant oldestUnverified = NOW;
   private Links links = Links.NONE;
   private boolean disksMaySleep;
@@ -211,7 +211,8 @@ class StatusEvaluationTest {
         Optional.empty(),
         isBackgroundLeader,
         work,
-        trouble);
+        trouble,
+        OwnFolders.OK);
   }
 
   private static String details(StatusView view) {
@@ -451,7 +452,8 @@ class StatusEvaluationTest {
         Optional.empty(),
         true,
         small.work(),
-        trouble);
+        trouble,
+        OwnFolders.OK);
   }
 
   @Test
@@ -561,21 +563,18 @@ class StatusEvaluationTest {
 
   @Test
   void a_mirror_of_the_index_that_is_being_created_needs_patience() {
-    replicas =
-        new Replicas.Single(new IndexMirrors.State(1, true, true, List.of()), Optional.empty());
+    replicas = new Replicas.Single(new IndexMirrors.State(1, true, true, List.of()));
     assertThat(evaluated().headline()).contains("1 mirror of the index is being created");
   }
 
   @Test
   void an_index_whose_mirror_is_on_the_same_drive_is_a_note_and_one_without_a_mirror_a_warning() {
-    replicas =
-        new Replicas.Single(new IndexMirrors.State(0, false, true, List.of()), Optional.empty());
+    replicas = new Replicas.Single(new IndexMirrors.State(0, false, true, List.of()));
     assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
     assertThat(evaluated().findings())
         .extracting(Finding::what)
         .anySatisfy(what -> assertThat(what).contains("all data is on one drive"));
-    replicas =
-        new Replicas.Single(new IndexMirrors.State(0, false, false, List.of()), Optional.empty());
+    replicas = new Replicas.Single(new IndexMirrors.State(0, false, false, List.of()));
     assertThat(evaluated().headline()).startsWith("WARNING: the index has no mirror");
   }
 
@@ -923,8 +922,7 @@ class StatusEvaluationTest {
         .startsWith("WARNING: the store holds data, but there is no copy");
     hasLocalDisks = true;
     assertThat(evaluated().health()).isEqualTo(Finding.Level.WARNING);
-    replicas =
-        new Replicas.Single(new IndexMirrors.State(0, false, true, List.of()), Optional.empty());
+    replicas = new Replicas.Single(new IndexMirrors.State(0, false, true, List.of()));
     assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
   }
 
@@ -990,8 +988,7 @@ class StatusEvaluationTest {
                         Map.of(ShareReport.SINGLE_SERVER, report)));
     replicas =
         new Replicas.Single(
-            new IndexMirrors.State(2 - mirrorCount, true, true, ids.subList(1, 1 + mirrorCount)),
-            Optional.empty());
+            new IndexMirrors.State(2 - mirrorCount, true, true, ids.subList(1, 1 + mirrorCount)));
     var view = StatusView.of("", evaluated(), Optional.empty(), Optional.empty());
     assertThat(view.classes().getFirst().tolerance().orElseThrow().remainingRedundancy())
         .isEqualTo(mayFail);
