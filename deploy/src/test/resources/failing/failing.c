@@ -56,6 +56,11 @@ void failing_kinds(int number, char *into) {
 static void classify(const char *operation, const char *path, char *kind) {
   char *out = kind + sprintf(kind, "%s:", operation);
   while (*path && out < kind + NAME - 2) {
+    // The link of a pinned folder leads to that folder itself.
+    if (!strncmp(path, "/.pin-", 6)) {
+      path += 1 + strcspn(path + 1, "/");
+      continue;
+    }
     int is_uuid = strspn(path, "0123456789abcdef-") >= 36 && path[8] == '-';
     size_t length = is_uuid ? 36 : strspn(path, "0123456789");
     *out++ = length ? '#' : *path;

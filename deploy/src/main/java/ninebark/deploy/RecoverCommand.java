@@ -29,10 +29,12 @@ import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.AvailableMemory;
 import ninebark.deploy.setup.config.Declarations;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.deploy.setup.minio.MinioVariables;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.deploy.setup.text.Terminal;
+import ninebark.gateway.access.identities.RootKeyUpdates;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.lifecycle.backup.RecoveryRequest;
 import ninebark.metadata.StoreTooOldException;
@@ -46,6 +48,7 @@ import ninebark.metadata.recovery.RecoveryResult;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.failure.ConfigException;
@@ -223,7 +226,7 @@ final class RecoverCommand extends CommandGroup {
     if (config.disks().isEmpty() && Files.notExists(config.data().resolve("FORMAT"))) {
       return false;
     }
-    var mirror = continueWithPresentDrives(config, false, isConfirmed);
+    var mirror = recoverWithoutSnapshot(config, false, isConfirmed);
     if (mirror.isPresent()) {
       print(mirror.get() + "\n");
       return true;
@@ -407,7 +410,7 @@ final class RecoverCommand extends CommandGroup {
         return foundIndex(config, isConfirmed);
       }
       if (!isMember(config)) {
-        var mirror = continueWithPresentDrives(config, dry, isConfirmed);
+        var mirror = recoverWithoutSnapshot(config, dry, isConfirmed);
         if (mirror.isPresent()) {
           report(mirror.get());
           return CommandLine.ExitCode.OK;
@@ -428,15 +431,60 @@ final class RecoverCommand extends CommandGroup {
     }
   }
 
+  /** Returns what was done for a single server; empty unless that has made its index usable. */
+  private Optional<String> recoverWithoutSnapshot(
+      NinebarkConfig config, boolean dry, boolean isConfirmed) throws IOException, ConfigException {
+    if (config.disks().isEmpty() && Files.notExists(config.data().resolve("FORMAT"))) {
+      return Optional.empty();
+    }
+    var done = continueWithPresentDrives(config, dry, isConfirmed);
+    if (dry) {
+      return done;
+    }
+    Path index;
+    RootKey place;
+    try (var data = DiskFolders.open(config)) {
+      index = data.index();
+      place = data.rootKey(config, environment);
+    }
+    var key = new SetAsideKeys(place, config.disks()).restore(keys -> tryKeys(keys, index, config));
+    key.ifPresent(file -> report("The root key did not fit, and was replaced by " + file + "."));
+    boolean hasIndex = key.isPresent() && hasIndex(index, config);
+    return done.or(() -> key.filter(_ -> hasIndex).map(_ -> "The index needs no recovery."));
+  }
+
+  /** Fails unless the keys fit the index or, if that is lost, its snapshot. */
+  private void tryKeys(RootKeys keys, Path index, NinebarkConfig config)
+      throws IOException, ConfigException {
+    if (!hasIndex(index, config)) {
+      var _ = recover(config, Set.of(), true, false, Optional.of(keys));
+      return;
+    }
+    try (var memory = new RocksMemory(AvailableMemory.metadataCacheBytes(config));
+        var opened =
+            IndexRecovery.open(
+                index,
+                new ReplicaMode.Standalone(),
+                memory,
+                IndexLimits.DEFAULT,
+                InstantSource.system())) {
+      new RootKeyUpdates(opened, keys).read();
+    }
+  }
+
+  private static boolean hasIndex(Path index, NinebarkConfig config) throws IOException {
+    try (var memory = new RocksMemory(AvailableMemory.metadataCacheBytes(config))) {
+      return IndexRecovery.hasData(
+          index, new ReplicaMode.Standalone(), memory, IndexLimits.DEFAULT);
+    }
+  }
+
   /**
    * Lets a single server continue with its index or a mirror. If a start would wait for drives, it
    * asks first. Returns what was done; empty if there was no need or no copy.
    */
   private Optional<String> continueWithPresentDrives(
       NinebarkConfig config, boolean dry, boolean isConfirmed) throws IOException, ConfigException {
-    if (config.disks().isEmpty() && Files.notExists(config.data().resolve("FORMAT"))) {
-      return Optional.empty();
-    }
     Optional<String> missing;
     try (var data = DiskFolders.open(config)) {
       missing =
@@ -508,10 +556,17 @@ final class RecoverCommand extends CommandGroup {
   private RecoveryResult recover(
       NinebarkConfig config, Set<String> lost, boolean dry, boolean isConfirmed)
       throws IOException, ConfigException {
-    if (Files.notExists(config.data().resolve("FORMAT"))) {
-      throw new IOException(
-          config.data() + ": found no file FORMAT, expected the data folder of a Ninebark server");
-    }
+    return recover(config, lost, dry, isConfirmed, Optional.empty());
+  }
+
+  private RecoveryResult recover(
+      NinebarkConfig config,
+      Set<String> lost,
+      boolean dry,
+      boolean isConfirmed,
+      Optional<RootKeys> otherKeys)
+      throws IOException, ConfigException {
+    requireDataFolder(config);
     try (var resources = new OpenResources()) {
       var membership =
           !isMember(config)
@@ -526,8 +581,9 @@ final class RecoverCommand extends CommandGroup {
       var memory = resources.add(new RocksMemory(AvailableMemory.metadataCacheBytes(config)));
       if (IndexRecovery.hasData(data.index(), replicaMode, memory, IndexLimits.DEFAULT)) {
         throw new IOException(
-            "the index in %s exists and is not empty: there is nothing to recover"
-                .formatted(data.index()));
+            "the index in "
+                + data.index()
+                + " exists and is not empty: there is nothing to recover");
       }
       var meters = new SimpleMeterRegistry();
       IndexRecovery.DiskAccess connect;
@@ -551,7 +607,8 @@ final class RecoverCommand extends CommandGroup {
                     data.root(), data.cluster(), locations, config.disk(), memory, meters));
         connect = new RecoveryNodes(disks, locations, _ -> true);
       }
-      var cipher = new DataCipher(data.rootKey(config, environment).require(() -> {}));
+      var keys = otherKeys.isPresent() ? otherKeys.get() : ownKeys(data, config);
+      var cipher = new DataCipher(keys);
       var recovery =
           new IndexRecovery(
               data.indexRecovery(),
@@ -570,6 +627,17 @@ final class RecoverCommand extends CommandGroup {
       IndexMirrors.supersede(
           data.index(), LocalDisks.findDisks(data.root(), data.cluster()), memory, false);
       return result;
+    }
+  }
+
+  private RootKeys ownKeys(DataFolder data, NinebarkConfig config) throws IOException {
+    return data.rootKey(config, environment).require(() -> {});
+  }
+
+  private static void requireDataFolder(NinebarkConfig config) throws IOException {
+    if (Files.notExists(config.data().resolve("FORMAT"))) {
+      throw new IOException(
+          config.data() + ": found no file FORMAT, expected the data folder of a Ninebark server");
     }
   }
 

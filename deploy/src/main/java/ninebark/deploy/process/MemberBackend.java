@@ -152,7 +152,7 @@ final class MemberBackend implements StoreBackend {
 
   private MemberMirrors mirrors(DataFolder folder, LocalDisks local, RocksMemory memory) {
     return new MemberMirrors(
-        folder.index(),
+        folder.pinnedIndex(),
         () -> SecretFiles.soundAmong(local, member.file().get().disks()),
         this::needsMirrors,
         () -> member.machines().members(ProcessRole.INDEX).size() == 1,
@@ -205,7 +205,7 @@ final class MemberBackend implements StoreBackend {
 
     var opened =
         SelfRepairingIndex.open(
-            folder.index(),
+            folder.pinnedIndex(),
             VoterUpkeep.awaitMode(member, folder, inputs.config(), memory),
             IndexLimits.DEFAULT,
             memory,

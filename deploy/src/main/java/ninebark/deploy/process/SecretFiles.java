@@ -31,6 +31,7 @@ import ninebark.storagenode.FailureDomains.PhysicalDrive;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.shard.LocalDisks;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -207,7 +208,7 @@ final class SecretFiles {
       Repair repair, SharedSecret.Holders holders, boolean renews, List<String> faults) {
     try {
       // Files in the mount point of a lost data folder would keep the next start from using it.
-      if (!DataFolder.exists(data.root())) {
+      if (!DataFolder.exists(data.root()) || PinnedFolder.isLost(data.pinnedIndex())) {
         throw new IOException(data.root() + ": the folder or its file FORMAT is gone");
       }
       return repair.run(holders, renews);

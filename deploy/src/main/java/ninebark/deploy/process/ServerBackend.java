@@ -56,7 +56,7 @@ final class ServerBackend implements StoreBackend {
     var resources = inputs.resources();
     mirrors =
         IndexMirrors.open(
-            folder.index(),
+            folder.pinnedIndex(),
             LocalDisks.findDisks(folder.root(), folder.cluster()),
             memory,
             folder::requestHold);
@@ -64,7 +64,7 @@ final class ServerBackend implements StoreBackend {
     index =
         resources.add(
             SelfRepairingIndex.open(
-                folder.index(),
+                folder.pinnedIndex(),
                 new ReplicaMode.Standalone(Optional.of(mirrors)),
                 IndexLimits.DEFAULT,
                 memory,

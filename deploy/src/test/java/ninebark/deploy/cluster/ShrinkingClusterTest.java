@@ -117,6 +117,30 @@ class ShrinkingClusterTest {
   }
 
   @Test
+  void the_only_voter_needs_most_of_its_drives_as_a_single_server_does() throws Exception {
+    startServer(4);
+    equip("b", 3);
+    var token = machines.invite("a", "--own-address=" + machines.nextAddress(), "--roles=storage");
+    machines.joinServer("a", () -> machines.join("b", token), () -> null);
+    awaitMirrors("a", 2);
+    Owner.upload(machines.client("a"), "during");
+    machines.stop("a");
+    var missing = drives.get("a").subList(1, 4);
+    for (var drive : missing) {
+      Files.move(drive, Path.of(drive + ".off"));
+    }
+    assertThatThrownBy(() -> machines.start("a", Map.of()))
+        .hasStackTraceContaining("waits for the drives of " + missing.getFirst());
+    for (var drive : missing) {
+      Files.move(Path.of(drive + ".off"), drive);
+    }
+    // Now the drives come without the data folder.
+    Files.move(folder.resolve("a"), folder.resolve("a.off"));
+    machines.start("a", Map.of());
+    Owner.verify(machines.client("a"), "before", "during");
+  }
+
+  @Test
   @Tag("soak")
   void the_only_voter_restores_its_lost_or_damaged_replica_from_a_mirror() throws Exception {
     startServer(3);

@@ -11,7 +11,7 @@ enum Fix {
       "no shortage may make outdated",
       "metadata/src/main/java/ninebark/metadata/mirror/Witnesses.java",
       "set.write(replicaSet);",
-      "content = new Content(content.proposals, set); set.write(replicaSet);"),
+      "content = new Content(content.proposals, set); isChanging = false; set.write(replicaSet);"),
 
   /** Each failed write of the index ended the process. */
   OUTLASTED_SHORTAGE(

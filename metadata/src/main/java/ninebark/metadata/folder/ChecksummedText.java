@@ -15,6 +15,7 @@ import ninebark.storagenode.file.BadSectorException;
 import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PageCache;
+import ninebark.storagenode.file.PinnedFolder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,7 +37,8 @@ public final class ChecksummedText {
   private ChecksummedText() {}
 
   /** Replaces the file atomically and durably. */
-  public static void write(Path file, String lines) throws IOException {
+  public static void write(Path named, String lines) throws IOException {
+    var file = PinnedFolder.locate(named);
     var temporary = file.resolveSibling(file.getFileName() + ".new");
     Files.writeString(temporary, lines + "crc32c " + BlockChecksums.hexCrc(lines) + "\n");
     Folders.sync(temporary);

@@ -15,6 +15,7 @@ import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.Reserve;
 
 /**
@@ -94,7 +95,7 @@ public final class IndexFolder implements AutoCloseable {
   /** Opens a folder with a given reserve. All partitions of a server share that of the root. */
   public static IndexFolder open(Path folder, String replica, UUID newGroup, Reserve reserve)
       throws IOException {
-    Files.createDirectories(folder);
+    PinnedFolder.createDirectories(folder);
     var channel =
         FileChannel.open(
             folder.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);

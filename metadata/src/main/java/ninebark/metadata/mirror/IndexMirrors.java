@@ -48,6 +48,7 @@ import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.LocalDigits;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.StalledDevices;
 import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
@@ -558,7 +559,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private Instant build(Path mirror) throws IOException {
     var work = work();
     Folders.delete(work);
-    Files.createDirectories(work);
+    PinnedFolder.createDirectories(work);
     var rows = work.resolve("rows");
     var newest = copyRows(mirror, rows);
     RestoredIndex.create(
@@ -742,6 +743,12 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
         isDue =
             watch.await(activity) && (spinUpTime.isZero() || (wasWritten && !activity.isResting()));
         wasWritten = false;
+        if (!isClosing && PinnedFolder.isLost(home)) {
+          panic.accept(
+              new IOException(
+                  home + ": its drive is gone, or another file system was mounted over it"));
+          return;
+        }
       } while (!isDue
           || disks().isEmpty()
           || !StalledDevices.contain(home, timeout.plus(spinUpTime)));
@@ -1001,7 +1008,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     otherDeviceCount = otherCount;
     isMirrored = !mirrors.isEmpty() || !joining.isEmpty() || witnesses.isWriting();
     if (!Files.isDirectory(checkpoints())) {
-      Files.createDirectories(checkpoints());
+      PinnedFolder.createDirectories(checkpoints());
     }
     Stream.concat(mirrors.stream(), joining.stream())
         .forEach(
@@ -1058,7 +1065,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
           && witnesses.mayReplaceMirror(disk)
           && (relieved.remove(disk.disk()) || sharesDevice(disk))) {
         try (var _ = DriveUse.begin(folder(disk))) {
-          Mirror.delete(mirrorFolder(disk));
+          Mirror.delete(PinnedFolder.locate(mirrorFolder(disk)));
         }
       }
     }

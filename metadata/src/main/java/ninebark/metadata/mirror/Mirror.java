@@ -28,6 +28,7 @@ import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +69,11 @@ final class Mirror implements AutoCloseable {
   private static final Pattern COMPLETE = Pattern.compile(BASE + "\\d{19}");
 
   private final DiskId disk;
-  private final Path folder;
+  private final Path diskFolder;
+  private final Path named;
+
+  /** Pinned by the writer, before any other thread uses it. */
+  private volatile Path folder;
 
   private final boolean sharesDevice;
 
@@ -119,6 +124,8 @@ final class Mirror implements AutoCloseable {
   Mirror(DiskId disk, Path folder, boolean sharesDevice, long last, boolean isNew) {
     this.disk = disk;
     this.folder = folder;
+    named = folder;
+    diskFolder = folder.getParent();
     this.sharesDevice = sharesDevice;
     syncInterval = sharesDevice ? SHARED_SYNC_INTERVAL : Duration.ZERO;
     written = last;
@@ -142,9 +149,15 @@ final class Mirror implements AutoCloseable {
     }
   }
 
-  private void open(boolean isNew) throws IOException {
+  private PinnedFolder pin(boolean isNew) throws IOException {
     if (isNew) {
       createFolder(folder);
+    }
+    return PinnedFolder.pin(folder);
+  }
+
+  private void open(boolean isNew) throws IOException {
+    if (isNew) {
       discard(folder);
     }
     Folders.delete(folder.resolve(SCRUBBED));
@@ -164,8 +177,10 @@ final class Mirror implements AutoCloseable {
   }
 
   private void run(boolean isNew) {
-    try (var _ = DriveUse.begin(folder.getParent());
+    try (var _ = DriveUse.begin(diskFolder);
+        var pin = pin(isNew);
         Closeable _ = this::closeLog) {
+      folder = pin.path();
       open(isNew);
       for (var next = take(); next.isPresent(); next = take()) {
         write(next.get());
@@ -317,7 +332,7 @@ final class Mirror implements AutoCloseable {
   }
 
   private void tryCopyBase(MirroredRows rows, Path checkpoint) {
-    try (var _ = DriveUse.begin(folder.getParent())) {
+    try (var _ = DriveUse.begin(diskFolder)) {
       copyBase(rows, checkpoint);
     } catch (IOException failed) {
       // The fault may be in the replica's own files. A fault of the mirror's device also makes
@@ -412,9 +427,9 @@ final class Mirror implements AutoCloseable {
       fail(damage.get());
       stop();
       synchronized (replacing) {
-        try (var _ = DriveUse.begin(folder.getParent())) {
-          // The next base would otherwise reuse the damaged tables.
-          delete(folder);
+        try (var _ = DriveUse.begin(diskFolder)) {
+          // The next base would otherwise reuse the damaged tables. The writer has ended its pin.
+          delete(PinnedFolder.locate(named));
         } catch (IOException unwritable) {
           LOG.warn("{}: cannot be deleted", folder, unwritable);
         }
@@ -423,7 +438,7 @@ final class Mirror implements AutoCloseable {
   }
 
   private Optional<IOException> damage(RocksMemory memory) throws IOException {
-    try (var _ = DriveUse.begin(folder.getParent())) {
+    try (var _ = DriveUse.begin(diskFolder)) {
       var links = folder.resolve(SCRUBBED);
       try {
         var badSector = BadSectors.findIn(folder, folder.getParent());
@@ -552,7 +567,7 @@ final class Mirror implements AutoCloseable {
 
   /** Copies the base into a new folder. */
   static void restoreBase(Path folder, Path rows) throws IOException {
-    copy(requireBase(folder), Files.createDirectories(rows), Optional.empty());
+    copy(requireBase(folder), PinnedFolder.createDirectories(rows), Optional.empty());
   }
 
   /** Deletes the log and all bases. Their space is free then. */

@@ -30,6 +30,7 @@ import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.KeptFolders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.RealDiskFiles;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.file.Shortage;
@@ -423,7 +424,7 @@ final class Witnesses {
     var next = content;
     var last = stored.getOrDefault(id(disk), new Content(Proposals.NONE, MirrorSet.NONE));
     boolean isNew = Files.notExists(files.set());
-    Mirror.createFolder(folder);
+    Mirror.createFolder(PinnedFolder.locate(folder));
     if (!next.proposals.equals(Proposals.NONE)
         && (isNew || !next.proposals.equals(last.proposals))) {
       next.proposals.heldBy(id(disk)).write(files.proposals());

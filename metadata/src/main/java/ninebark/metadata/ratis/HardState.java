@@ -11,6 +11,7 @@ import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -183,7 +184,7 @@ public final class HardState {
 
   /** Writes the file as Ratis does, but syncs it and its folder. */
   private void write(Saved saved) throws IOException {
-    Files.createDirectories(ratisFile.getParent());
+    PinnedFolder.createDirectories(ratisFile.getParent());
     var temporary = ratisFile.resolveSibling("raft-meta.new");
     Files.writeString(temporary, "term=" + saved.term + "\nvotedFor=" + saved.vote + "\n");
     Folders.sync(temporary);

@@ -116,7 +116,8 @@ public record IndexRecovery(
     }
   }
 
-  private static RaftIndex open(
+  /** Opens a replica that no server uses, without its mirrors, to read it. */
+  public static RaftIndex open(
       Path index,
       ReplicaMode replicaMode,
       RocksMemory memory,

@@ -3,7 +3,6 @@ package ninebark.metadata.rocks;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -21,6 +20,7 @@ import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
 import ninebark.metadata.state.Draft;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.shard.RocksManifest;
 import ninebark.storagenode.shard.RocksMemory;
@@ -133,7 +133,7 @@ public final class RocksRowStore implements AutoCloseable {
    */
   public static RocksRowStore open(Path folder, RocksMemory memory, long memtableBytes)
       throws IOException {
-    Files.createDirectories(folder);
+    PinnedFolder.createDirectories(folder);
     requireManifest(folder);
     var owned = new ArrayList<AutoCloseable>();
     var filter = new BloomFilter(10);

@@ -72,6 +72,8 @@ class IndexMirrorsTest {
   /** Disks that are listed although their folders are gone. */
   private List<DiskLocation> absent = List.of();
 
+  private volatile boolean isEnclosureOff;
+
   @AfterEach
   void closeMemory() {
     memory.close();
@@ -80,7 +82,7 @@ class IndexMirrorsTest {
   /** Returns the disks whose folders exist. */
   private List<DiskLocation> disks() {
     var found = new ArrayList<>(absent);
-    for (int i = 1; i <= 4; i++) {
+    for (int i = 1; i <= 4 && !isEnclosureOff; i++) {
       var disk = folder.resolve("d" + i);
       if (Files.exists(disk)) {
         found.add(
@@ -326,6 +328,35 @@ class IndexMirrorsTest {
     try (var running = start()) {
       assertThat(has(running, bucket, "newer")).isTrue();
       running.awaitMirrors(2);
+    }
+  }
+
+  @Test
+  void a_change_waits_while_most_drives_are_missing_and_goes_on_when_they_return()
+      throws Exception {
+    var names = List.of("d1", "d2", "d3");
+    insert("d1", "d2", "d3");
+    try (var running = start()) {
+      running.awaitMirrors(2);
+      var bucket = bucket(running);
+      // The list of disks changes at once, as when an enclosure loses its power.
+      isEnclosureOff = true;
+      for (var name : names) {
+        Files.move(folder.resolve(name), folder.resolve("off-" + name));
+      }
+      var keys = new ConcurrentLinkedQueue<String>();
+      var stop = new AtomicBoolean();
+      var writer = write(running, bucket, "key", stop, keys);
+      Waiting.await(() -> running.mirrors.awaitedDrives().isPresent());
+      assertThat(running.mirrors.awaitedDrives().orElseThrow()).contains("d1", "d2", "d3");
+      for (var name : names) {
+        Files.move(folder.resolve("off-" + name), folder.resolve(name));
+      }
+      isEnclosureOff = false;
+      stop.set(true);
+      writer.join();
+      put(running, bucket, "after");
+      assertThat(running.mirrors.awaitedDrives()).isEmpty();
     }
   }
 

@@ -29,12 +29,19 @@ public final class Failures {
   private static final Pattern CLASS_NAME =
       Pattern.compile("(?:[a-z]\\w*\\.){2,12}[A-Z][\\w$]*(?:Exception|Error)\\b(?:: )?");
 
+  /** The link through which a running server reaches a folder means nothing to an operator. */
+  private static final Pattern PIN = Pattern.compile("/\\.pin-[0-9a-f]{8}");
+
   private Failures() {}
 
   /** Returns the reason of a failure. It is never empty, and names no Java class. */
   public static String describe(Throwable failure) {
     var chain = Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
-    return chain.flatMap(each -> reason(each).stream()).findFirst().orElse("no reason is known");
+    return chain
+        .flatMap(each -> reason(each).stream())
+        .findFirst()
+        .map(text -> PIN.matcher(text).replaceAll(""))
+        .orElse("no reason is known");
   }
 
   /** Returns nothing if only the cause can explain the failure. */

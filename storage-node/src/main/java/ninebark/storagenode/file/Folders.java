@@ -44,7 +44,8 @@ public final class Folders {
   }
 
   /** Deletes a folder with everything in it, if it exists. */
-  public static void delete(Path folder) throws IOException {
+  public static void delete(Path named) throws IOException {
+    var folder = PinnedFolder.locate(named);
     if (Files.exists(folder)) {
       try (var files = Files.walk(folder)) {
         for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -74,8 +75,9 @@ public final class Folders {
             : new FileAttribute<?>[0]);
   }
 
-  private static void write(Path file, String text, FileAttribute<?>[] attributes)
+  private static void write(Path named, String text, FileAttribute<?>[] attributes)
       throws IOException {
+    var file = PinnedFolder.locate(named);
     var draft = file.resolveSibling(file.getFileName() + ".new");
     Files.deleteIfExists(draft);
     try (var channel =

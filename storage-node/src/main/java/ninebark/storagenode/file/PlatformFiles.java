@@ -24,6 +24,8 @@ public final class PlatformFiles {
               "System Volume Information|\\$RECYCLE\\.BIN|Thumbs\\.db|desktop\\.ini|\\.Trash-\\d+",
               // The counters of each running JVM in /tmp, which tests often name as their volume
               "hsperfdata_.+",
+              // The link of a process that has crashed
+              Pattern.quote(PinnedFolder.PREFIX) + ".*",
               // The owner may describe a drive before the store uses it
               Pattern.quote(Hardware.DECLARATION),
               // Files that keep an empty folder in a repository

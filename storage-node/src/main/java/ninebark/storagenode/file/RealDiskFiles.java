@@ -32,6 +32,10 @@ public final class RealDiskFiles implements DiskFiles {
   private static final long RESERVE_PIECE_BYTES = 48 << 10;
 
   private final Path root;
+
+  /** The path for all writes, which is pinned while the disk is locked. */
+  private volatile Path pinned;
+
   private final Reserve reserve;
   private final OpenFiles files = new OpenFiles(MAX_IDLE_OPEN_FILES);
   private final Set<DiskFile> unfinished = ConcurrentHashMap.newKeySet();
@@ -52,6 +56,7 @@ public final class RealDiskFiles implements DiskFiles {
 
   public RealDiskFiles(Path root) {
     this.root = root;
+    pinned = root;
     reserve = new Reserve(root, RESERVE_PIECES, RESERVE_PIECE_BYTES);
   }
 
@@ -67,19 +72,19 @@ public final class RealDiskFiles implements DiskFiles {
 
   @Override
   public DiskFile open(String name) throws IOException {
-    var path = root.resolve(name);
+    var path = pinned.resolve(name);
     return unfinished(path, files.open(path));
   }
 
   @Override
   public DiskFile finished(String name) {
-    var path = root.resolve(name);
+    var path = pinned.resolve(name);
     return new RealDiskFile(path, files.closed(path), unfinished);
   }
 
   @Override
   public DiskFile create(String name) throws IOException {
-    var path = root.resolve(name);
+    var path = pinned.resolve(name);
     return unfinished(path, files.create(path));
   }
 
@@ -117,17 +122,17 @@ public final class RealDiskFiles implements DiskFiles {
 
   @Override
   public void makeFolder(String folder) throws IOException {
-    Files.createDirectories(root.resolve(folder));
+    PinnedFolder.createDirectories(pinned.resolve(folder));
   }
 
   @Override
   public void delete(String name) throws IOException {
-    Files.deleteIfExists(root.resolve(name));
+    Files.deleteIfExists(pinned.resolve(name));
   }
 
   @Override
   public void rename(String from, String to) throws IOException {
-    Files.move(root.resolve(from), root.resolve(to), StandardCopyOption.ATOMIC_MOVE);
+    Files.move(pinned.resolve(from), pinned.resolve(to), StandardCopyOption.ATOMIC_MOVE);
   }
 
   @Override
@@ -144,8 +149,11 @@ public final class RealDiskFiles implements DiskFiles {
     try {
       // A channel for reading can only share a lock, which still excludes a process that writes.
       if (channel.tryLock(0, Long.MAX_VALUE, isLockedReadOnly) != null) {
+        var pin = PinnedFolder.pin(root);
+        pinned = pin.path();
         return () -> {
           closeUnfinished();
+          pin.close();
           channel.close();
         };
       }

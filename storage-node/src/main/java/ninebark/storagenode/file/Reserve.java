@@ -148,7 +148,7 @@ public final class Reserve {
     int end = kept + pieceCount / 4;
     int number = 0;
     try {
-      Files.createDirectories(piece(0).getParent());
+      PinnedFolder.createDirectories(piece(0).getParent());
       for (; number < end; number++) {
         if (piece(number).toFile().length() != pieceBytes) {
           FileBlocks.allocate(Files.write(piece(number), new byte[0]), 0, pieceBytes);
@@ -166,6 +166,6 @@ public final class Reserve {
   }
 
   private Path piece(int number) {
-    return owner.resolve("reserve").resolve(Integer.toString(number));
+    return PinnedFolder.locate(owner.resolve("reserve").resolve(Integer.toString(number)));
   }
 }

@@ -56,7 +56,9 @@ public final class StalledDevices {
     if (Files.exists(folder.resolve("identity"))) {
       try (var file =
           FileChannel.open(
-              folder.resolve(PROBE_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+              PinnedFolder.locate(folder.resolve(PROBE_FILE)),
+              StandardOpenOption.CREATE,
+              StandardOpenOption.WRITE)) {
         var _ = file.write(ByteBuffer.allocate(PROBE_BYTES));
         file.force(false);
       }

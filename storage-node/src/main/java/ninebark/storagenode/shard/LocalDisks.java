@@ -41,6 +41,7 @@ import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.FolderInUseException;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.PlatformFiles;
 import ninebark.storagenode.file.PrivateFolder;
 import ninebark.storagenode.file.RealDiskFiles;
@@ -596,7 +597,7 @@ public final class LocalDisks implements Disks {
         () ->
             files.isLockedReadOnly()
                 ? ReadOnlyShardIndex.open(index, memory, INDEX_BUFFER_BYTES)
-                : openIndex(index, memory, INDEX_BUFFER_BYTES);
+                : openIndex(PinnedFolder.locate(index), memory, INDEX_BUFFER_BYTES);
     try {
       return ShardStore.open(files, identity, config, opener, registry, progress, errors);
     } catch (ShardIndex.DamagedException damaged) {

@@ -16,6 +16,7 @@ import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.BadSectorException;
 import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.IoError;
+import ninebark.storagenode.file.PinnedFolder;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.CompressionType;
@@ -140,7 +141,7 @@ final class RocksShardIndex implements ShardIndex {
                     .setWholeKeyFiltering(true));
     RocksDB opened = null;
     try {
-      Files.createDirectories(folder);
+      PinnedFolder.createDirectories(folder);
       if (RocksManifest.isDamaged(folder)) {
         throw new IOException("the list of files of the index in " + folder + " is damaged");
       }

@@ -28,6 +28,7 @@ import ninebark.erasure.gf.GaloisField;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.StalledDevices;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -218,7 +219,7 @@ public record SharedSecret(String name) {
                   disk,
                   () -> {
                     try (var _ = DriveUse.begin(disk)) {
-                      return Files.deleteIfExists(file);
+                      return Files.deleteIfExists(PinnedFolder.locate(file));
                     }
                   });
         }

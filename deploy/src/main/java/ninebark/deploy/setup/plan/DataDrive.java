@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * The place of a data folder in its file system. Each disk remembers it, so that a start can tell a
  * new drive from the empty folder below a drive that is not mounted.
  *
- * <p>The file {@code data-drive} of a disk has the line {@code ninebark data drive 1}, and a line
+ * <p>The file {@code data-drive} of a disk has the line {@code ninebark-data-drive 1}, and a line
  * for each component.
  *
  * @param folder the absolute path of the data folder
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 record DataDrive(Path folder, Path mountPoint, Path inside) {
   private static final Logger LOG = LoggerFactory.getLogger(DataDrive.class);
   private static final String FILE = "data-drive";
-  private static final String HEAD = "ninebark data drive 1";
+  private static final String HEAD = "ninebark-data-drive 1";
 
   /** Returns the place that a folder has, or would have; empty on other systems than Linux. */
   static Optional<DataDrive> of(Path folder, List<Drives.Mount> mounts) throws IOException {

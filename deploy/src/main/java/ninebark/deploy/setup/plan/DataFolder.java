@@ -2,6 +2,7 @@ package ninebark.deploy.setup.plan;
 
 import com.google.re2j.Pattern;
 import java.io.IOException;
+import java.nio.channels.Channel;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +23,7 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.replica.OldIndexCheck;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.PlatformFiles;
 import ninebark.storagenode.file.PrivateFolder;
 import ninebark.storagenode.file.Shortage;
@@ -36,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * {@code cluster UUID}. A folder of another format is refused before anything else is read. The
  * file {@code LOCK} is locked while a process runs; its content has no meaning.
  */
-public record DataFolder(Path root, FileChannel lock, UUID cluster) implements AutoCloseable {
+public record DataFolder(Path root, Channel lock, UUID cluster) implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DataFolder.class);
 
   static final String FORMAT = "ninebark data folder, format 6";
@@ -57,6 +59,19 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
   private static final String CREDENTIALS = "credentials";
   private static final Pattern FORMAT_TEXT =
       Pattern.compile(FORMAT + "\ncluster ([0-9a-f-]{36})\n?");
+
+  private record PinnedLock(FileChannel file, PinnedFolder pin) implements Channel {
+    @Override
+    public boolean isOpen() {
+      return file.isOpen();
+    }
+
+    @Override
+    public void close() throws IOException {
+      pin.close();
+      file.close();
+    }
+  }
 
   /** Opens the folder: creates a missing one, locks it and checks its format. */
   public static DataFolder open(Path root) throws IOException {
@@ -98,7 +113,11 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
             "data folder " + root + ": found cluster " + cluster + ", expected " + expected.get());
       }
       OldIndexCheck.checkFiles(root.resolve(INDEX));
-      return new DataFolder(root, lock, cluster);
+      // A recovery may run beside the process that has pinned the folder.
+      return new DataFolder(
+          root,
+          lockFile.equals(LOCK) ? new PinnedLock(lock, PinnedFolder.pin(root)) : lock,
+          cluster);
     } catch (IOException | RuntimeException refused) {
       lock.close();
       throw refused;
@@ -260,9 +279,14 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
     return root.resolve(INDEX);
   }
 
+  /** Returns the path by which a running server writes the index; see {@link PinnedFolder}. */
+  public Path pinnedIndex() {
+    return PinnedFolder.locate(index());
+  }
+
   /** Returns the folder where index snapshots are prepared. */
   public Path indexCopy() {
-    return root.resolve("index-copy");
+    return PinnedFolder.locate(root.resolve("index-copy"));
   }
 
   /** Returns the folder where a lost index is recovered before it is moved to its place. */
@@ -299,7 +323,7 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
 
   /** Returns the folder of the audit log. */
   public Path audit() {
-    return root.resolve("audit");
+    return PinnedFolder.locate(root.resolve("audit"));
   }
 
   public Path credentials() {

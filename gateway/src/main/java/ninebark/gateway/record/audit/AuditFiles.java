@@ -14,6 +14,7 @@ import java.util.Optional;
 import ninebark.gateway.record.audit.AuditFormat.Head;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.LocalDigits;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.PrivateFolder;
 
 /**
@@ -47,7 +48,7 @@ public final class AuditFiles implements AutoCloseable {
    * @param keepBytes the size of all files, above which the oldest is deleted
    */
   static AuditFiles open(Path folder, long keepBytes) throws IOException {
-    Files.createDirectories(folder);
+    PinnedFolder.createDirectories(folder);
     PrivateFolder.restrict(folder);
     LocalDigits.rename(folder);
     var files = list(folder);

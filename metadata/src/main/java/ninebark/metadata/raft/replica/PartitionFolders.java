@@ -19,6 +19,7 @@ import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.PartitionState;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,7 +75,7 @@ final class PartitionFolders {
 
   private void markStarted(UUID group) throws IOException {
     if (!wasStarted(group)) {
-      Files.createDirectories(started);
+      PinnedFolder.createDirectories(started);
       Folders.write(started.resolve(group.toString()), "");
       Folders.sync(started.toAbsolutePath().getParent());
     }
@@ -187,7 +188,7 @@ final class PartitionFolders {
       copy.installedPosition(position);
       observer.completed(Step.BEGUN);
     }
-    Files.createDirectories(copy.log());
+    PinnedFolder.createDirectories(copy.log());
     Folders.sync(copy.path());
     markStarted(copy.group());
     return copy.installedPosition().term() == FIRST_TERM ? rows.bounds().own() : Optional.empty();

@@ -2,7 +2,6 @@ package ninebark.metadata.raft.replica;
 
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -51,6 +50,7 @@ import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.Reserve;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
@@ -250,7 +250,7 @@ final class RaftReplica implements AutoCloseable {
       HardState hardState,
       RatisStateMachine stateMachine)
       throws IOException {
-    Files.createDirectories(folder.log());
+    PinnedFolder.createDirectories(folder.log());
     var groupId = RaftGroupId.valueOf(folder.group());
     var properties = properties(config, folder);
     var peerId = RaftPeerId.valueOf(replicaMode.replicaId());
@@ -346,7 +346,7 @@ final class RaftReplica implements AutoCloseable {
   /** Starts a replica of another partition in the same Ratis server. */
   RaftReplica startBeside(IndexFolder folder, ReplicaMode mode, RatisStateMachine stateMachine)
       throws IOException {
-    Files.createDirectories(folder.log());
+    PinnedFolder.createDirectories(folder.log());
     var id = RaftGroupId.valueOf(mode.groupId());
     var group =
         mode instanceof ReplicaMode.InitialVoter(var founders, var _, var _)

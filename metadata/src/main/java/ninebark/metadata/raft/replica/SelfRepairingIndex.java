@@ -3,7 +3,6 @@ package ninebark.metadata.raft.replica;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -38,6 +37,7 @@ import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.IoError;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.shard.RocksMemory;
 import org.apache.ratis.protocol.RaftPeer;
@@ -257,7 +257,7 @@ public final class SelfRepairingIndex
       }
     }
     if (!(opening.replicaMode instanceof ReplicaMode.Standalone)) {
-      opening.options.drives().load(Files.createDirectories(opening.path));
+      opening.options.drives().load(PinnedFolder.createDirectories(opening.path));
     }
     if (!ReplicaResync.isPending(opening.path)) {
       try {

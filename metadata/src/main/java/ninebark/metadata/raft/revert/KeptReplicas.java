@@ -16,6 +16,7 @@ import ninebark.metadata.raft.storage.ReplicaRows;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,7 +50,7 @@ public record KeptReplicas(Path home) {
   }
 
   private void create(Path kept) throws IOException {
-    Files.createDirectories(kept);
+    PinnedFolder.createDirectories(kept);
     Folders.sync(folder());
     Folders.sync(home);
   }

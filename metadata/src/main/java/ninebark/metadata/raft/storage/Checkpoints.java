@@ -16,6 +16,7 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -65,7 +66,7 @@ public final class Checkpoints implements StateMachineStorage {
     if (position.index() < 0 || Files.exists(folderOf(position))) {
       return;
     }
-    Files.createDirectories(folder);
+    PinnedFolder.createDirectories(folder);
     var part = folder.resolve("part");
     Folders.delete(part);
     rows.checkpoint(part);

@@ -1,0 +1,126 @@
+package ninebark.storagenode.file;
+
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A folder whose files are reached by a path that no other file system has.
+ *
+ * <p>A drive may be mounted over a folder that is in use, and have files with the same names.
+ * RocksDB and Ratis open files only by their paths, and a check before each write would leave a
+ * race. So the folder gets a symbolic link {@code .pin-RANDOM} to itself, through which all paths
+ * lead. The other file system lacks that link, so the kernel refuses each operation there.
+ *
+ * <p>Without symbolic links, as on exFAT, the folder is used by its plain path.
+ *
+ * <p>Threads: safe. The pins belong to the process, as its mounts do.
+ */
+public final class PinnedFolder implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PinnedFolder.class);
+  static final String PREFIX = ".pin-";
+
+  /** A drive that does not respond keeps its link until the next pin. */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+
+  /** The link of each pinned folder, by the absolute and by the real path of that folder. */
+  private static final Map<Path, Path> LINKS = new ConcurrentHashMap<>();
+
+  private final Path path;
+
+  private PinnedFolder(Path path) {
+    this.path = path;
+  }
+
+  /** Pins a folder that only the caller uses, and deletes the links that crashes have left. */
+  public static PinnedFolder pin(Path folder) {
+    var absolute = folder.toAbsolutePath().normalize();
+    var link = absolute.resolve(PREFIX + UUID.randomUUID().toString().substring(0, 8));
+    try (var entries = Files.list(folder)) {
+      // A copy of a running store may have an empty folder in the place of a link.
+      entries.filter(PinnedFolder::isLink).forEach(old -> old.toFile().delete());
+      var names = Set.copyOf(List.of(absolute, folder.toRealPath()));
+      names.forEach(LINKS::remove);
+      Files.createSymbolicLink(link, Path.of("."));
+      names.forEach(name -> LINKS.put(name, link));
+      return new PinnedFolder(link);
+    } catch (IOException | UnsupportedOperationException failure) {
+      LOG.debug("{}: cannot be pinned", folder, failure);
+      return new PinnedFolder(folder);
+    }
+  }
+
+  private static boolean isLink(Path entry) {
+    return entry.getFileName() != null && entry.getFileName().toString().startsWith(PREFIX);
+  }
+
+  /** Returns the path for all files of the folder. It leads nowhere after {@link #close}. */
+  public Path path() {
+    return path;
+  }
+
+  /** Returns the path of a file through the nearest pinned folder above it, if there is one. */
+  public static Path locate(Path file) {
+    var absolute = file.toAbsolutePath().normalize();
+    for (var above = absolute.getParent();
+        above != null && !isLink(above);
+        above = above.getParent()) {
+      var link = LINKS.get(above);
+      if (link != null) {
+        return link.resolve(above.relativize(absolute));
+      }
+    }
+    return file;
+  }
+
+  /** Returns true if a path leads through a pinned folder that is now hidden or gone. */
+  public static boolean isLost(Path located) {
+    for (var above = located; above != null; above = above.getParent()) {
+      if (isLink(above) && Files.notExists(above, LinkOption.NOFOLLOW_LINKS)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Creates a folder and its parents, but never a folder in the place of a link. */
+  public static Path createDirectories(Path folder) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      if (isLink(folder)) {
+        throw new NoSuchFileException(folder.toString());
+      }
+      createDirectories(folder.toAbsolutePath().getParent());
+      try {
+        Files.createDirectory(folder);
+      } catch (FileAlreadyExistsException exists) {
+        if (!Files.isDirectory(folder)) {
+          throw exists;
+        }
+      }
+    }
+    return folder;
+  }
+
+  @Override
+  public void close() {
+    if (LINKS.values().removeIf(path::equals)) {
+      var thread = Thread.ofPlatform().daemon().name("unpin").start(() -> path.toFile().delete());
+      try {
+        var _ = thread.join(CLOSE_TIMEOUT);
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}
