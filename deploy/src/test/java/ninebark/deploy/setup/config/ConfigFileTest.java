@@ -211,7 +211,7 @@ class ConfigFileTest {
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("bad.yaml")
         .hasMessageContaining(
-            "listn: unknown key, expected one of accounts, admin, alerts, audit, classes")
+            "listn: unknown key, expected one of access-log, accounts, admin, alerts, audit, classes")
         .hasMessageContaining("listen: found 'nowhere', expected HOST:PORT")
         .hasMessageContaining("topology: found '16', expected keys and values")
         .hasMessageContaining("garbage-collection.grace: found '-1 s', expected a duration")
