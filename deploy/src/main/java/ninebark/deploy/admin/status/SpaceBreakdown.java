@@ -24,8 +24,8 @@ import ninebark.storagenode.units.Amounts;
  * an object or as the file of another program.
  *
  * <p>The ledger has the exact space of all referenced data, but only the lengths of old versions,
- * uploads and deleted parts. Where compression or shared copies make lengths and space differ, the
- * space is divided in proportion to the lengths.
+ * uploads and deleted parts. Where compression makes lengths and space differ, the space is divided
+ * in proportion to the lengths. Data that versions share counts for current objects.
  */
 final class SpaceBreakdown {
   /**
@@ -140,7 +140,7 @@ final class SpaceBreakdown {
         new ArrayList<>(
             List.of(
                 new SpaceView.Part("objects", data.bytes, ""),
-                new SpaceView.Part("old versions", old, ""),
+                new SpaceView.Part("old versions", old, "without data that current objects share"),
                 new SpaceView.Part("unfinished uploads", uploads, ""),
                 new SpaceView.Part("parity", parity, ""),
                 new SpaceView.Part(
@@ -238,6 +238,11 @@ final class SpaceBreakdown {
     double partScale =
         isProportional ? Math.min(1, (double) space / Math.max(1, versions + ofParts)) : 1;
     double versionScale = Math.min(1, (space - ofParts * partScale) / Math.max(1, versions));
+    // A restored object shares its data with an old version, whose deletion would free nothing.
+    double oldSpace =
+        hasCompression()
+            ? old * versionScale
+            : Math.clamp(versions * versionScale - (versions - old), 0, old);
     double explained = snapshots + ofParts * partScale;
     // Without any version, a small remainder is the padding of the other data.
     boolean isPadding =
@@ -246,7 +251,7 @@ final class SpaceBreakdown {
     double whole = Math.max(1, isPadding ? explained : dataBytes);
     return new Shares(
         snapshots / whole,
-        old * versionScale / whole,
+        oldSpace / whole,
         leftovers.uploadBytes() * partScale / whole,
         deleted * partScale / whole);
   }
@@ -281,7 +286,7 @@ final class SpaceBreakdown {
     }
     if (indexElsewhereBytes > 0) {
       notes.add(
-          "The index takes another %s on drives without shards."
+          "The index of the objects takes another %s on the drive with the data folder."
               .formatted(Amounts.bytes(indexElsewhereBytes)));
     }
     if (contents.leftovers.isEmpty()) {

@@ -82,6 +82,13 @@ class SpaceBreakdownTest {
   }
 
   @Test
+  void restored_objects_have_their_whole_size_although_old_versions_share_their_data() {
+    lengths = Map.of("STANDARD", 380 * MB);
+    leftovers = Optional.of(new Ledger.Leftovers(Map.of("STANDARD", 200 * MB), 0, 0, 0));
+    assertThat(parts()).isEqualTo(Map.of("objects", 180L, "old versions", 20L, "parity", 100L));
+  }
+
+  @Test
   void compressed_data_is_divided_by_its_lengths() {
     lengths = Map.of("GLACIER", 900 * MB);
     leftovers = Optional.of(new Ledger.Leftovers(Map.of("GLACIER", 300 * MB), 100 * MB, 0, 0));
