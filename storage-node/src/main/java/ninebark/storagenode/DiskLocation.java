@@ -38,6 +38,19 @@ public record DiskLocation(
     this(disk, node, rack, az, weight, Optional.empty(), UNKNOWN_INCARNATION, Drive.UNKNOWN);
   }
 
+  /**
+   * Returns the name by which people and commands know the disk: {@code /mnt/d1} on a single
+   * server, and {@code nas-2:/mnt/d1} in a cluster. Until its folder is known, that is the
+   * beginning of its id.
+   *
+   * @param isLocal true if all disks are in one server, whose nodes are only names
+   */
+  public String name(boolean isLocal) {
+    return drive.folder().isEmpty()
+        ? disk.toString().substring(0, 8)
+        : (isLocal ? "" : node + ":") + drive.folder();
+  }
+
   /** Returns true if the disk has the device class {@link #RETIRING}. */
   public boolean isRetiring() {
     return deviceClass.filter(RETIRING::equals).isPresent();

@@ -211,7 +211,7 @@ final class StoreAdmin {
   }
 
   void start() throws IOException {
-    alerter.watch(data.index, data.rootKeys, this::findingsForAlerts);
+    alerter.watch(data.index, data.rootKeys, this::findingsForAlerts, status::incarnations);
     durability.start();
     bucketSizes.start();
     keys.start();

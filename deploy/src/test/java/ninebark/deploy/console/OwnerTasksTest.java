@@ -100,6 +100,12 @@ class OwnerTasksTest {
           await until(() => page.ariaCurrent);
           await find('.trouble.critical', 'd4/disk has failed: its folder is gone');
         }
+        location.hash = '#/overview';
+        await find('.answers .critical', 'd4/disk');
+        await find('.answers .warning', '2 more drives may fail now, instead of 3');
+        """);
+    see(
+        """
         location.hash = '#/cluster';
         await find('.disk', 'failed');
         """);
@@ -132,6 +138,34 @@ class OwnerTasksTest {
   }
 
   @Test
+  void the_first_screen_answers_the_five_questions_of_an_owner() throws Exception {
+    see(
+        "await find('.answers', 'There is none'); await find('.answers', 'Any 3 of the 6 drives may fail');");
+    var answers = page.run("return document.querySelector('.answers').innerText;").stringValue();
+    assertThat(answers)
+        .containsSubsequence(
+            "safe?",
+            "Yes",
+            "more fits?",
+            "About",
+            "full?",
+            "Not known yet",
+            "needs me?",
+            "backup current?");
+    assertThat(page.run("return document.querySelectorAll('.drives tbody tr').length;").asInt())
+        .isEqualTo(6);
+    for (int width : List.of(390, 1280)) {
+      page.resize(width, 800);
+      assertThat(
+              page.run(
+                      "return document.querySelector('.answers').getBoundingClientRect().bottom <= innerHeight && document.documentElement.scrollWidth <= innerWidth;")
+                  .asBoolean())
+          .as("the answers fit on a screen of %d pixels", width)
+          .isTrue();
+    }
+  }
+
+  @Test
   void receivers_of_alerts_and_destinations_are_added_tested_and_removed() throws Exception {
     List<String> paths = new CopyOnWriteArrayList<>();
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -150,9 +184,20 @@ class OwnerTasksTest {
           await find('.state.warning', 'no receiver yet');
           await click('button', 'Add a receiver');
           await type('dialog [name=to]', 'owner@example.org');
-          await type('dialog [name=server]', '127.0.0.1:1');
+          await type('dialog [name=server]', '127.0.0.1');
+          await type('dialog [name=port]', '1');
+          """);
+      var tls = TestStore.https(Files.createDirectory(folder.resolve("mail")));
+      var authority = Path.of(tls.split("\"", -1)[1]);
+      page.choose("dialog [name=authority]", authority);
+      see(
+          """
+          const honest = fetch, bodies = [];
+          window.fetch = (url, options) => (bodies.push(options?.body), honest(url, options));
           await click('dialog button', 'Save');
           await find('dialog .failure', 'saved, but its test failed');
+          window.fetch = honest;
+          if (!bodies.join().includes('"authority":"-----BEGIN CERTIFICATE')) throw new Error(bodies.join());
           """);
       see(
           """
@@ -175,6 +220,7 @@ class OwnerTasksTest {
           await find('dialog .state.critical', 'failed');
           await click('dialog button', '✕');
           await find('td > .state.critical', 'the test failed');
+          await find('td code', 'smtp://127.0.0.1:1');
           if (document.body.innerHTML.includes('/secret-')) throw new Error('shows a secret');
           """);
       assertThat(paths).contains("/secret-chat", "/secret-events");
@@ -262,7 +308,10 @@ class OwnerTasksTest {
         await click('.crumbs a', 'home');
         await find('a.name', 'trip-notes');
         await click('label', 'Show deleted');
+        await find('.deleted a', 'trip/');
+        await find('.marked:not(.deleted) a', 'trip-notes');
         await click('a.name', 'trip/');
+        await find('.deleted a', '<b>a');
         await find('.entry', 'deleted');
         await click('.tools button', 'Restore');
         await find('dialog .figure', '4 objects');
@@ -298,6 +347,17 @@ class OwnerTasksTest {
     see("await click('dialog button', 'Publish'); await find('.state', 'public');");
     assertThat(names).filteredOn(OwnerTasksTest::isPublic).containsExactly(names.getFirst());
     assertThat(isPublic("")).as("the listing").isFalse();
+    see(
+        """
+        const back = location.hash;
+        location.hash = '#/buckets';
+        await find('td', 'site partly public');
+        location.hash = '#/buckets/site';
+        await find('.marked:has(.public)', '*?${x}/');
+        if (document.querySelectorAll('.public').length !== 1) throw new Error('marks a private name');
+        location.hash = back;
+        await click('.tools button', 'Public access');
+        """);
     page.run("await click('dialog button', 'Stop'); await find('dialog', 'is not published');");
     assertThat(names).noneMatch(OwnerTasksTest::isPublic);
     assertThat(s3.getPublicAccessBlock(r -> r.bucket("site")).publicAccessBlockConfiguration())

@@ -82,7 +82,10 @@ record Advice(Rack rack, Changes changes, Contents contents) {
 
   private List<Volume> deadDrives(String name, Status status) {
     return status.disks().stream()
-        .filter(disk -> disk.id().startsWith(name) || disk.folder().toString().equals(name))
+        .filter(
+            disk ->
+                disk.id().startsWith(name)
+                    || disk.folder().toString().equals(name.replaceFirst("^[^/]*:", "")))
         .flatMap(disk -> rack.volumesWithShards().stream().filter(disk::isOn))
         .filter(drive -> !rack.works(drive))
         .toList();

@@ -39,6 +39,7 @@ class ReleasedRecordsTest {
   private static final List<String> WITHOUT_CODEC =
       List.of(
           "deploy.admin.alerts.AlertState",
+          "deploy.admin.alerts.AlertStorage$History",
           "deploy.admin.alerts.AlertStorage$Receivers",
           "deploy.admin.alerts.AlertStorage$Saved",
           "deploy.admin.status.Links",

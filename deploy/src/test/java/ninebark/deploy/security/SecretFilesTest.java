@@ -167,7 +167,7 @@ class SecretFilesTest {
         .isZero();
     var share = Files.createLink(drive.resolve("root.key.share-1"), pipe);
     assertThat(owner.await("the shares of the keys are missing"))
-        .contains("WARNING", " at " + drive)
+        .contains("WARNING", ":" + drive)
         .doesNotContain("any one machine may fail");
     assertThat(owner.pages().page("/health/redundant").statusCode()).isEqualTo(503);
     Await.await(

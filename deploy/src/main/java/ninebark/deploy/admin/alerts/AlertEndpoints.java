@@ -25,7 +25,7 @@ import tools.jackson.core.JacksonException;
  * The admin endpoints about alerts. Threads: safe.
  *
  * <ul>
- *   <li>{@code GET /alerts}: the receivers and the open incidents
+ *   <li>{@code GET /alerts}: the receivers, the open incidents and the last messages
  *   <li>{@code POST /alerts/add?name=}: stores the {@link ReceiverConfig} in the request body
  *   <li>{@code POST /alerts/remove?name=}: removes it
  *   <li>{@code POST /alerts/test?name=}: sends a test message; without a name, to all receivers
@@ -73,7 +73,8 @@ public record AlertEndpoints(Alerter alerter, Index index, SecretBox box, TestMe
     return new AlertsView(
         rows,
         open.stream().map(AlertState.Incident::since).min(Instant::compareTo),
-        open.stream().map(AlertState.Incident::headline).toList());
+        open.stream().map(AlertState.Incident::headline).toList(),
+        AlertStorage.readHistory(index));
   }
 
   private Response add(Request request) throws IOException {
@@ -124,7 +125,9 @@ public record AlertEndpoints(Alerter alerter, Index index, SecretBox box, TestMe
         former
             .filter(one -> !former.equals(receiver) && one.kind() != ReceiverConfig.Kind.HEARTBEAT)
             .flatMap(one -> AlertSender.send(one, farewell))
-            .map(reason -> "; only the notice to its former address has failed: " + reason);
+            .map(
+                _ ->
+                    ". It could not be told of that with its former settings, which needs no action");
     return Response.json(new AlertsView.Reply(name + ": " + verb + failure.orElse("")));
   }
 

@@ -57,11 +57,10 @@ final class AlertSender {
       for (var secret : List.of(to.secret(), path, to.url().map(_ -> to.uri().getRawQuery()))) {
         reason = secret.orElse("").isEmpty() ? reason : reason.replace(secret.get(), "...");
       }
-      var advice =
+      return Optional.of(
           reason.contains(UNKNOWN_AUTHORITY)
-              ? "; if the certificate is from a private authority, name that with 'ninebark alerts add --authority'"
-              : "";
-      return Optional.of(Alert.line(reason, MAX_REASON_LENGTH) + advice);
+              ? "its certificate is from an unknown authority; if that is a private authority, add the receiver again with that authority's certificate, in the console or with 'ninebark alerts add --authority'"
+              : Alert.line(reason, MAX_REASON_LENGTH));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return Optional.of("the server is stopping");

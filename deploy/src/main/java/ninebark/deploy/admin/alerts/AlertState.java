@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import ninebark.storagenode.record.Since;
 
 /**
  * What the gateways of a store have told its owner, and what they still have to deliver.
@@ -29,9 +30,14 @@ record AlertState(
    *
    * @param announced the time of its last message
    * @param witnesses the {@linkplain AlertRule#marks marks} that each gateway still sees
+   * @param incarnations those of its failed disks at the time of the failure, by their names
    */
   record Incident(
-      String headline, Instant since, Instant announced, Map<String, Set<String>> witnesses) {
+      String headline,
+      Instant since,
+      Instant announced,
+      Map<String, Set<String>> witnesses,
+      @Since(5) Map<String, String> incarnations) {
     Set<String> marks() {
       return witnesses.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
     }
@@ -44,7 +50,7 @@ record AlertState(
       var all = new HashMap<>(witnesses);
       all.put(gateway, Set.copyOf(marks));
       all.values().removeIf(Set::isEmpty);
-      return new Incident(headline, since, announced, all);
+      return new Incident(headline, since, announced, all, incarnations);
     }
   }
 
@@ -69,11 +75,17 @@ record AlertState(
         (topic, its) -> {
           var shared =
               merged.getOrDefault(
-                  topic, new Incident(its.headline, its.since, its.announced, Map.of()));
+                  topic,
+                  new Incident(its.headline, its.since, its.announced, Map.of(), its.incarnations));
           var newer = shared.announced.isAfter(its.announced) ? shared : its;
           merged.put(
               topic,
-              new Incident(newer.headline, shared.since, newer.announced, shared.witnesses)
+              new Incident(
+                      newer.headline,
+                      shared.since,
+                      newer.announced,
+                      shared.witnesses,
+                      newer.incarnations)
                   .withMarks(gateway, its.marksOf(gateway)));
         });
     merged.values().removeIf(incident -> incident.witnesses.isEmpty());

@@ -5,6 +5,8 @@ import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -15,6 +17,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import ninebark.deploy.setup.config.ReceiverConfig;
 import ninebark.deploy.setup.credentials.PrivateFile;
 import ninebark.gateway.access.identities.SecretBox;
@@ -30,9 +33,9 @@ import tools.jackson.core.JacksonException;
 
 /**
  * The places of the alerts' data, all in JSON: a row of the index with the receivers, encrypted as
- * the destinations of events are; a row with the {@link AlertState}; and a copy of both in the file
- * {@code alerts} of the data folder, for the time without the index. Release 0.3.0 ignores them
- * all.
+ * the destinations of events are; a row with the {@link AlertState}; a row with the titles of the
+ * last messages; and a copy of the first two in the file {@code alerts} of the data folder, for the
+ * time without the index. Release 0.3.0 ignores them all.
  *
  * <p>Alerts matter most when the index or a drive hangs, so the calls of a round have a timeout.
  *
@@ -45,6 +48,10 @@ final class AlertStorage {
   private static final SecretBox.Purpose PURPOSE = SecretBox.Purpose.DESTINATION;
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
   private static final int MAX_RECEIVERS = 10;
+  private static final String HISTORY = Report.PROGRESS + "alert-history";
+  private static final int MAX_HISTORY = 30;
+
+  private record History(List<AlertsView.Message> newestFirst) {}
 
   private record Receivers(Map<String, ReceiverConfig> byName) {}
 
@@ -52,10 +59,14 @@ final class AlertStorage {
 
   private final Path file;
   private final Semaphore indexCall = new Semaphore(1);
+  private final Semaphore historyCall = new Semaphore(1);
   private final Semaphore fileCall = new Semaphore(1);
   private Saved saved =
       new Saved(Optional.empty(), new AlertDispatch.Copy(AlertState.EMPTY, false, Set.of()));
   private volatile Optional<String> sealedReceivers;
+
+  /** The messages that the history may lack, because the index did not respond. */
+  private List<AlertsView.Message> unrecorded = List.of();
 
   AlertStorage(Path dataFolder) {
     file = dataFolder.resolve("alerts");
@@ -149,6 +160,51 @@ final class AlertStorage {
           }
           return former;
         });
+  }
+
+  /** Returns the last messages of all gateways, the newest first. */
+  static List<AlertsView.Message> readHistory(Index index) throws IOException {
+    return Reports.compute(index, AlertStorage::history);
+  }
+
+  private static List<AlertsView.Message> history(Reports rows) throws IOException {
+    return rows.get(HISTORY)
+        .map(text -> AdminJson.read(text, History.class).newestFirst)
+        .orElse(List.of());
+  }
+
+  /** Adds the messages that the history lacks. If that fails, the next call adds them. */
+  void addToHistory(Index index, List<Alert> alerts) {
+    var added = newest(unrecorded, alerts.stream().map(AlertsView.Message::of).toList());
+    Reports.Computation<Boolean> change =
+        rows -> {
+          var before = history(rows);
+          var after = newest(added, before);
+          if (!after.equals(before)) {
+            rows.put(HISTORY, AdminJson.write(new History(after)));
+          }
+          return true;
+        };
+    try {
+      if (!added.isEmpty()) {
+        var _ = withTimeout(historyCall, () -> Reports.compute(index, change));
+      }
+      unrecorded = List.of();
+    } catch (IOException offline) {
+      unrecorded = added;
+    }
+  }
+
+  private static List<AlertsView.Message> newest(
+      List<AlertsView.Message> some, List<AlertsView.Message> others) {
+    return Stream.concat(some.stream(), others.stream())
+        .distinct()
+        .sorted(
+            Comparator.comparing(AlertsView.Message::time)
+                .thenComparing(AlertsView.Message::title)
+                .reversed())
+        .limit(MAX_HISTORY)
+        .toList();
   }
 
   AlertDispatch.Shared stateIn(Index index) {

@@ -67,7 +67,11 @@ public final class Alerter implements Worker.Owner, AutoCloseable {
     RootKeys read() throws IOException;
   }
 
-  private record Started(Index index, SecretBox box, RecentResult<List<Finding>> findings) {}
+  private record Started(
+      Index index,
+      SecretBox box,
+      RecentResult<List<Finding>> findings,
+      Supplier<Map<String, String>> incarnations) {}
 
   private final Host host;
   private final Map<String, ReceiverConfig> configured;
@@ -104,12 +108,24 @@ public final class Alerter implements Worker.Owner, AutoCloseable {
     heartbeat.start(activity);
   }
 
-  /** Begins to follow the findings of the store, which has started. */
-  public void watch(Index index, RootKeys rootKeys, Supplier<List<Finding>> findings) {
+  /**
+   * Begins to follow the findings of the store, which has started.
+   *
+   * @param incarnations returns that of each disk by its name, so that an all-clear can tell a new
+   *     drive from one that has returned
+   */
+  public void watch(
+      Index index,
+      RootKeys rootKeys,
+      Supplier<List<Finding>> findings,
+      Supplier<Map<String, String>> incarnations) {
     started =
         Optional.of(
             new Started(
-                index, new SecretBox(rootKeys), new RecentResult<>(Duration.ZERO, findings)));
+                index,
+                new SecretBox(rootKeys),
+                new RecentResult<>(Duration.ZERO, findings),
+                incarnations));
     loop.wake();
   }
 
@@ -155,9 +171,11 @@ public final class Alerter implements Worker.Owner, AutoCloseable {
     boolean isFresh = findings.isPresent() && store.findings.runningTime().isZero();
     if (!(receivers.isEmpty() && dispatch.copy().state().equals(AlertState.EMPTY))) {
       var all = withStatusFailure(findings, store.findings.runningTime());
+      dispatch.incidents.observeDisks(store.incarnations.get());
       dispatch.run(round(), all, storage.stateIn(store.index)).forEach(this::deliver);
       state = dispatch.copy().state();
 
+      storage.addToHistory(store.index, decided());
       loop.dueIn(dispatch.untilDue());
     }
     // Without a receiver nothing was examined, so a first heartbeat must wait for the next round.
@@ -167,6 +185,14 @@ public final class Alerter implements Worker.Owner, AutoCloseable {
     }
     storage.save(dispatch.copy());
     return isFresh ? INTERVAL : loop.dueIn(INTERVAL);
+  }
+
+  /** Returns the messages of this gateway that are on their way. */
+  private List<Alert> decided() {
+    return state.outbox().stream()
+        .filter(one -> one.sender().equals(host.name))
+        .map(AlertState.Pending::alert)
+        .toList();
   }
 
   /** Adds a finding if the status has no result, or if its next result is overdue. */

@@ -1,8 +1,11 @@
 package ninebark.deploy.admin.alerts;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import ninebark.deploy.admin.status.Finding;
 import ninebark.deploy.setup.config.ReceiverConfig;
 import ninebark.deploy.setup.text.Table;
 
@@ -11,9 +14,22 @@ import ninebark.deploy.setup.text.Table;
  *
  * @param incidentSince the beginning of the oldest open incident
  * @param incidents the headlines of all that are open
+ * @param recent the last messages, the newest first
  */
 record AlertsView(
-    List<Receiver> receivers, Optional<Instant> incidentSince, List<String> incidents) {
+    List<Receiver> receivers,
+    Optional<Instant> incidentSince,
+    List<String> incidents,
+    List<Message> recent) {
+  private static final int LISTED_MESSAGES = 10;
+
+  /** A message that was sent, without its text. */
+  record Message(Instant time, Finding.Level level, String title) {
+    static Message of(Alert alert) {
+      return new Message(alert.time(), alert.level(), alert.title());
+    }
+  }
+
   /**
    * @param address without secrets
    * @param isRemovable false if the configuration names it
@@ -46,6 +62,10 @@ record AlertsView(
         + (incidents.isEmpty()
             ? "\nNo incident is open."
             : "\nOpen incidents:\n  " + String.join("\n  ", incidents))
-        + "\n";
+        + "\n"
+        + recent.stream()
+            .limit(LISTED_MESSAGES)
+            .map(one -> "  " + one.time.truncatedTo(ChronoUnit.SECONDS) + "  " + one.title + "\n")
+            .collect(Collectors.joining("", recent.isEmpty() ? "" : "\nLast messages:\n", ""));
   }
 }

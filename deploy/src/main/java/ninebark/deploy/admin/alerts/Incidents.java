@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import ninebark.deploy.admin.alerts.AlertState.Incident;
 import ninebark.deploy.admin.status.Finding;
 import ninebark.storagenode.units.Amounts;
@@ -60,6 +61,11 @@ final class Incidents {
   private final Map<Instant, Duration> ages = new HashMap<>();
 
   private List<Finding> findings = List.of();
+  private Map<String, String> incarnations = Map.of();
+
+  /** Matches the part at the beginning of a finding about its failure. */
+  private static final Pattern PART =
+      Pattern.compile("^((?:disk|machine|node|gateway|AZ|index replica) \\S+)");
 
   private record Mark(String topic, String name) {}
 
@@ -103,6 +109,11 @@ final class Incidents {
   /** Excuses the absence of a machine or AZ. Repeating this does not extend the time. */
   void expectAbsence(String name) {
     plannedStops.computeIfAbsent(name, _ -> new Timer()).absent = Duration.ZERO;
+  }
+
+  /** Takes the incarnation of each disk of the store, by its name. */
+  void observeDisks(Map<String, String> all) {
+    incarnations = all;
   }
 
   /** Takes the present findings, which are ordered by importance. */
@@ -238,7 +249,7 @@ final class Incidents {
     var topics = new TreeSet<>(open.keySet());
     timers.keySet().forEach(mark -> topics.add(mark.topic));
     for (var topic : topics) {
-      var before = open.getOrDefault(topic, new Incident("", now, now, Map.of()));
+      var before = open.getOrDefault(topic, new Incident("", now, now, Map.of(), Map.of()));
       if (topic.equals(AlertRule.TENANTS) && open.containsKey(topic) && isPaused(before, now)) {
         decision.incidents.put(topic, before);
         continue;
@@ -261,13 +272,15 @@ final class Incidents {
                 now,
                 headline,
                 Alert.describe(shown)));
-        incident = new Incident(headline, before.since(), now, incident.witnesses());
+        incident =
+            new Incident(
+                headline, before.since(), now, incident.witnesses(), failedDisks(topic, before));
       }
       decision.incidents.put(topic, incident);
     }
     topics.stream()
         .filter(topic -> open.containsKey(topic) && !decision.incidents.containsKey(topic))
-        .map(topic -> allClear(open.get(topic), decision.incidents, machine, now))
+        .map(topic -> allClear(topic, open.get(topic), decision.incidents, machine, now))
         .forEach(decision.alerts::add);
     return decision;
   }
@@ -289,16 +302,59 @@ final class Incidents {
         Alert.describe(findingsOf(topic)));
   }
 
+  /** Adds the disks that have failed now to those of an incident. */
+  private Map<String, String> failedDisks(String topic, Incident before) {
+    var failed = new TreeMap<>(before.incarnations());
+    for (var one : findingsOf(topic)) {
+      var name = one.subject().replaceFirst(" \\([^(]*$", "");
+      if (AlertRule.of(one) == AlertRule.DRIVE && incarnations.containsKey(name)) {
+        failed.putIfAbsent(name, incarnations.get(name));
+      }
+    }
+    return failed;
+  }
+
+  /** Says what has become of the failed disks, or else which problem has ended. */
+  private String outcome(String topic, Incident ended) {
+    if (ended.incarnations().isEmpty() || incarnations.isEmpty()) {
+      var part = PART.matcher(ended.headline());
+      return topic.equals(AlertRule.FAULTS) && part.find()
+          ? part.group() + " needs no more attention"
+          : "it is no longer true that " + ended.headline();
+    }
+    var outcomes = new ArrayList<String>();
+    new TreeMap<>(ended.incarnations())
+        .forEach(
+            (name, before) ->
+                outcomes.add(
+                    "disk "
+                        + name
+                        + (!incarnations.containsKey(name)
+                            ? " was removed, and other disks hold its data"
+                            : before.equals(incarnations.get(name))
+                                ? " works again with the same drive"
+                                : " was replaced, and its data is rebuilt")));
+    return String.join("; ", outcomes);
+  }
+
   /** Names the other incidents, so that the end of one is not taken for a healthy store. */
-  private static Alert allClear(
-      Incident ended, Map<String, Incident> open, String machine, Instant now) {
+  private Alert allClear(
+      String topic, Incident ended, Map<String, Incident> open, String machine, Instant now) {
     var text =
         new StringBuilder(
             "This incident is over after %s. Its last message was: %s"
                 .formatted(Amounts.span(ended.since(), now), ended.headline()));
+    if (topic.equals(AlertRule.FAULTS) && findingsOf(topic).isEmpty()) {
+      text.append("\n\nNo drive or machine is missing now, and all data has its full redundancy.");
+    }
     open.values().forEach(other -> text.append("\n\nStill open: ").append(other.headline()));
     return Alert.of(
-        Alert.Type.RESOLVED, Finding.Level.OK, machine, now, ended.headline(), text.toString());
+        Alert.Type.RESOLVED,
+        Finding.Level.OK,
+        machine,
+        now,
+        outcome(topic, ended),
+        text.toString());
   }
 
   /** Returns causes before their consequences. */

@@ -165,7 +165,7 @@ public record DiskEndpoints(
                 place ->
                     node.isPresent()
                         ? place.node().equals(node.get())
-                        : DiskName.isOf(disk, place.disk().toString(), place.drive()))
+                        : DiskName.isOf(disk, place.disk().toString(), place.node(), place.drive()))
             .map(DiskLocation::disk)
             .toList();
     if (ids.isEmpty()) {
@@ -274,7 +274,7 @@ public record DiskEndpoints(
       return Response.error(
           409,
           "disk %1$s keeps failing, so the store would drain it again; to keep it, first run 'ninebark disk clear %1$s'"
-              .formatted(shortId(failing.get())));
+              .formatted(name(failing.get())));
     }
     var planner = planning.planner();
     return change(now -> planner.cancelDrain(now, ids));
@@ -300,7 +300,7 @@ public record DiskEndpoints(
     if (online.isPresent()) {
       return Optional.of(
           "disk %1$s is online; to move its data away: 'ninebark disk drain %1$s'"
-              .formatted(shortId(online.get())));
+              .formatted(name(online.get())));
     }
     long fatal =
         map.get().groups().stream()
@@ -389,7 +389,7 @@ public record DiskEndpoints(
       if (online.isPresent() && !online.get().list(Optional.empty(), 1).isEmpty()) {
         return Optional.of(
             "disk %1$s still holds data: drain it with 'ninebark disk drain %1$s', or wait until deleted data is freed"
-                .formatted(shortId(id)));
+                .formatted(name(id)));
       }
       var obstacle = obstacleToRelease.apply(id);
       if (obstacle.isPresent()) {
@@ -462,11 +462,22 @@ public record DiskEndpoints(
     return Duration.ofMillis(bytes * 1000 / speed).plus(rebalancer.minMoveTime());
   }
 
+  /** The rebalancer knows disks only by their ids. */
+  private String withNames(String reason, ClusterMap now) {
+    var text = reason;
+    for (var place : now.disks()) {
+      text = text.replace(place.disk().toString(), place.name(hasLocalDisks));
+    }
+    return text;
+  }
+
   private Response list() {
     var now = map.get();
     var status = rebalancer.status();
     var waiting = new TreeMap<String, Integer>();
-    status.waiting().values().forEach(reason -> waiting.merge(reason, 1, Integer::sum));
+    status.waiting().values().stream()
+        .collect(Collectors.groupingBy(reason -> reason, Collectors.summingInt(_ -> 1)))
+        .forEach((reason, count) -> waiting.put(withNames(reason, now), count));
     var absent =
         now.disks().stream()
             .map(DiskLocation::disk)
@@ -533,7 +544,7 @@ public record DiskEndpoints(
         group, one -> one.equals(id) || isAbsent.test(one));
   }
 
-  private static String shortId(DiskId id) {
-    return id.toString().substring(0, 8);
+  private String name(DiskId id) {
+    return withNames(id.toString(), map.get());
   }
 }

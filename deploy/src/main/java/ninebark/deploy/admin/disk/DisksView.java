@@ -97,9 +97,11 @@ public record DisksView(
     }
   }
 
-  /** Returns the name by which people know a disk: on a single server, its folder. */
+  /** Returns the name by which people know a disk: its folder, in a cluster after its machine. */
   private String name(Disk disk) {
-    return hasLocalDisks && !disk.drive.folder().isEmpty() ? disk.drive.folder() : disk.shortId();
+    return disk.drive.folder().isEmpty()
+        ? disk.shortId()
+        : (hasLocalDisks ? "" : disk.node + ":") + disk.drive.folder();
   }
 
   public String text() {

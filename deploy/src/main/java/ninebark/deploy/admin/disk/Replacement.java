@@ -141,7 +141,7 @@ final class Replacement {
   private StatusView.Disk disk(StatusView status) throws IOException {
     var found =
         status.disks().stream()
-            .filter(disk -> DiskName.isOf(name, disk.disk(), disk.drive()))
+            .filter(disk -> DiskName.isOf(name, disk.disk(), disk.node(), disk.drive()))
             .toList();
     if (found.size() != 1) {
       throw new IOException(
@@ -198,7 +198,10 @@ final class Replacement {
         return CommandLine.ExitCode.OK;
       }
       if (isRestored && System.nanoTime() - restoredNanos > RECOVERY_TIMEOUT.toNanos()) {
-        print("Do not replace another disk yet: " + status.headline() + ".");
+        print(
+            "Apart from it, the store still has a problem, so do not replace another disk yet: "
+                + status.headline()
+                + ".");
         return CommandLine.ExitCode.OK;
       }
       printProgress(

@@ -188,7 +188,14 @@ record ObjectExplainer(
       if (location == null) {
         throw new IOException("disk " + disk + ": not found in the cluster map");
       }
-      shards.add(new Shard(shard, disk.toString(), location.node(), location.az(), state));
+      shards.add(
+          new Shard(
+              shard,
+              disk.toString(),
+              location.node(),
+              location.az(),
+              state,
+              Optional.of(location.drive().folder()).filter(it -> !it.isEmpty())));
     }
     return shards;
   }

@@ -58,7 +58,8 @@ record ObjectView(
     OFFLINE
   }
 
-  record Shard(int shard, String disk, String node, String az, State state) {}
+  record Shard(
+      int shard, String disk, String node, String az, State state, Optional<String> folder) {}
 
   /**
    * @param remainingRedundancy further shards that the stripe can lose now; if negative, it cannot

@@ -190,8 +190,8 @@ public enum FindingText {
   DISK_FAULTY(Level.WARNING, "disk {/mnt/d1 (/dev/sdb1)} {is offline}: {reason}{}", "{remedy}"),
   DISK_OFFLINE(
       Level.WARNING,
-      "disk {15c947ac} is offline",
-      "put it back and restart its {node}; if it will not return: 'ninebark disk fail {15c947ac}'"),
+      "disk {nas-2:/mnt/d1} is offline",
+      "put it back and restart its {node}; if it will not return: 'ninebark disk fail {nas-2:/mnt/d1}'"),
   DISK_WRITE_FAILED(
       Level.WARNING,
       "disk {/mnt/d1 (/dev/sdb1)} failed a write: it takes no new data until a test write succeeds",
@@ -230,7 +230,7 @@ public enum FindingText {
       "replace the drive: 'ninebark disk replace {/mnt/d1}'"),
   DISK_OF_NODE_FAILED(
       Level.WARNING,
-      "disk {15c947ac of node-1 in az-1} has failed, and no other disk can take over its data in"
+      "disk {node-1:/mnt/d1 (/dev/sdb1)} has failed, and no other disk can take over its data in"
           + " {8 placement groups}",
       "add a disk or a node in {az-1}"),
   DISKS_RESTORED(

@@ -29,7 +29,6 @@ import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.Worker;
-import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Hardware;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.FaultTolerance;
@@ -881,9 +880,16 @@ final class Findings {
 
   /** Returns the name of a disk for the commands. */
   private String selector(DiskLocation place) {
-    return snapshot.hasLocalDisks() && !place.drive().folder().isEmpty()
-        ? place.drive().folder()
-        : place.disk().toString().substring(0, 8);
+    var name = place.name(snapshot.hasLocalDisks());
+    // The disks of a replaced machine may have the same folders as those of its successor.
+    boolean isShared =
+        snapshot.map().disks().stream()
+            .anyMatch(
+                other ->
+                    !other.disk().equals(place.disk())
+                        && other.drive().folder().equals(place.drive().folder())
+                        && other.node().equals(place.node()));
+    return isShared ? place.disk().toString().substring(0, 8) : name;
   }
 
   /**
@@ -892,15 +898,10 @@ final class Findings {
    * @param isLocal true if all disks are in one server, whose nodes and AZs are only names
    */
   static String name(DiskLocation place, boolean isLocal) {
-    if (isLocal && !place.drive().folder().isEmpty()) {
-      return place.drive().toString();
+    if (place.drive().folder().isEmpty()) {
+      return place.name(isLocal) + " of " + place.node() + " in " + place.az();
     }
-    return place.disk().toString().substring(0, 8)
-        + (place.drive().equals(Drive.UNKNOWN) ? "" : " at " + place.drive())
-        + " of "
-        + place.node()
-        + " in "
-        + place.az();
+    return (isLocal ? "" : place.node() + ":") + place.drive();
   }
 
   /** Returns how full a disk is; empty while its size is unknown. */

@@ -291,7 +291,9 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
     links = suspectsLinks() ? sources.links().get() : Links.NONE;
     var now = evaluate();
     newest = Optional.of(now);
-    growth.add(clock.instant(), StatusView.used(now.snapshot()));
+    if (hasAllData(now.snapshot())) {
+      growth.add(clock.instant(), StatusView.used(now.snapshot()));
+    }
     publish(now);
     return INTERVAL;
   }
@@ -417,9 +419,18 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         : state.name().toLowerCase(Locale.ROOT);
   }
 
-  /** Returns when the disks are full; empty if that is not soon. */
-  Optional<Growth.Forecast> forecast(StatusEvaluation now) {
+  /** A disk that is away or being filled would look like data that shrinks or grows. */
+  private static boolean hasAllData(StatusSnapshot snapshot) {
+    return snapshot.restorations().isEmpty()
+        && snapshot.disks().values().stream().allMatch(StatusSnapshot.Disk::isReadable);
+  }
+
+  /** Returns when the disks are full. */
+  Growth.Answer forecast(StatusEvaluation now) {
     var snapshot = now.snapshot();
+    if (!hasAllData(snapshot)) {
+      return new Growth.Answer(Optional.empty(), Growth.Outlook.INCOMPLETE);
+    }
     long used = StatusView.used(snapshot);
     var kind =
         snapshot.classes().stream()
@@ -428,7 +439,9 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
             .orElseThrow()
             .longTermKind();
     long room = UsableSpace.of(snapshot, kind) / kind.scheme().k() * kind.scheme().n();
-    return growth.forecast(snapshot.at(), used, used + room);
+    return new Growth.Answer(
+        growth.forecast(snapshot.at(), used, used + room),
+        growth.outlook(snapshot.at(), used, used + room));
   }
 
   /** Evaluates the current state, with the results of the last queries to the index. */
@@ -447,6 +460,24 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   /** Returns the present findings, with the most important first. */
   public List<Finding> findings() {
     return evaluate().findings();
+  }
+
+  /** Returns the id of the store on each disk, which a new drive changes, by the disk's name. */
+  public Map<String, String> incarnations() {
+    var all = new HashMap<String, String>();
+    newest
+        .map(StatusEvaluation::snapshot)
+        .ifPresent(
+            last ->
+                sources
+                    .map()
+                    .get()
+                    .disks()
+                    .forEach(
+                        place ->
+                            all.put(
+                                place.name(last.hasLocalDisks()), place.incarnation().toString())));
+    return all;
   }
 
   /** Evaluates the current state after a survey of the links. */

@@ -1,6 +1,7 @@
 package ninebark.deploy.admin.status;
 
 import java.util.Map;
+import java.util.Optional;
 import ninebark.gateway.record.RecentRequests;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
@@ -30,7 +31,10 @@ public final class StatusEndpoints {
               var now = collector.survey();
               return Response.json(
                   StatusView.of(
-                      endpoint, now, collector.forecast(now), space.view(now.snapshot())));
+                      endpoint,
+                      now,
+                      Optional.of(collector.forecast(now)),
+                      space.view(now.snapshot())));
             }),
         REQUESTS,
         AdminEndpoint.get(AdminAction.GET_STATUS, _ -> Response.json(requests.periods())));

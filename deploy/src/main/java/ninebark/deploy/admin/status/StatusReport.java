@@ -116,9 +116,7 @@ final class StatusReport {
                   .drives()
                   .ifPresent(text -> lines.add(new Line("drives", text.contains("\n"), text)));
             });
-    var forecast =
-        status.forecast().map(it -> "; full in " + Amounts.span(status.at(), it.fullAt()));
-    lines.add(new Line("usable space", true, summary.usableSpace() + forecast.orElse("")));
+    lines.add(new Line("usable space", true, summary.usableSpace()));
     status.classes().stream()
         .filter(one -> one.refusal().isEmpty() && !one.names().contains(StorageClasses.STANDARD))
         .forEach(
@@ -131,6 +129,9 @@ final class StatusReport {
                             + Amounts.bytes(one.usableBytes())
                             + " in "
                             + one.names().getFirst())));
+    status
+        .outlook()
+        .ifPresent(it -> lines.add(new Line("full", true, it.when() + ", " + it.basis())));
     lines.add(
         new Line(
             "used space",

@@ -27,6 +27,7 @@ import ninebark.storagenode.placement.FaultTolerance;
  * device count once.
  *
  * @param hasOnlyTenantWarnings true if the health is not OK only for what a tenant can cause
+ * @param outlook when the store is full, in words; absent before release 0.5.0
  * @param rebuildSeconds the time in which the slowest drive would be rebuilt
  * @param durability the nines of the store in its present state
  * @param hasLocalDisks true if all disks are in the server that responds, false if storage nodes
@@ -44,6 +45,7 @@ public record StatusView(
     long usedBytes,
     long capacityBytes,
     Optional<Growth.Forecast> forecast,
+    Optional<Growth.Outlook> outlook,
     long rebuildSeconds,
     Optional<DurabilityStatus.Figures> durability,
     List<StatusEvaluation.Az> azs,
@@ -197,7 +199,7 @@ public record StatusView(
   static StatusView of(
       String endpoint,
       StatusEvaluation now,
-      Optional<Growth.Forecast> forecast,
+      Optional<Growth.Answer> full,
       Optional<SpaceView> space) {
     var snapshot = now.snapshot();
     return new StatusView(
@@ -209,7 +211,8 @@ public record StatusView(
         now.findings(),
         used(snapshot),
         capacity(snapshot),
-        forecast,
+        full.flatMap(Growth.Answer::forecast),
+        full.map(Growth.Answer::outlook),
         snapshot.trouble().durability().rebuildTime().toSeconds(),
         snapshot.trouble().durability().figures(),
         now.azs(),

@@ -74,9 +74,15 @@ class AlertsTest {
       }
       inboxes.status = 204;
       Files.move(folder.resolve("away"), disk);
-      try (var _ = TestStore.start(config)) {
+      try (var restarted = TestStore.start(config)) {
         await(TIMEOUT, () -> inboxes.mails.size() > 1 && inboxes.requests.size() > 2);
         assertThat(inboxes.mails).hasSize(2).last().asString().contains("RESOLVED: disk " + disk);
+        await(TIMEOUT, () -> alerts(restarted, 0, "list").contains("RESOLVED"));
+        assertThat(alerts(restarted, 0, "list"))
+            .containsSubsequence(
+                "Last messages",
+                disk + " works again with the same drive",
+                "WARNING: disk " + disk);
         assertThat(inboxes.requests).hasSize(3).first().asString().contains("\"type\" : \"alert\"");
         assertThat(inboxes.requests.toString()).contains("\"type\" : \"resolved\"", "GET /alive");
       }

@@ -37,4 +37,34 @@ class GrowthTest {
     growth.add(START, 0);
     assertThat(growth.forecast(START.plus(Duration.ofMinutes(20)), 100, 200)).isEmpty();
   }
+
+  private static String outlook(Growth growth, Duration later, long usedBytes, long capacityBytes) {
+    var outlook = growth.outlook(START.plus(later), usedBytes, capacityBytes);
+    return outlook.when() + ", " + outlook.basis();
+  }
+
+  @Test
+  void the_owner_always_gets_an_answer_and_its_basis() {
+    var growth = new Growth();
+    growth.add(START, 100);
+    var week = Duration.ofDays(7);
+    assertThat(outlook(growth, Duration.ofMinutes(59), 107, 200)).startsWith("not known yet");
+    assertThat(outlook(growth, week, 107, 147))
+        .isEqualTo("in about 40 days, if the data keeps growing as in the last 7 days");
+    assertThat(outlook(growth, week, 107, 1_200)).startsWith("in roughly 3 years,");
+    assertThat(outlook(growth, week, 107, Long.MAX_VALUE)).startsWith("in more than 10 years,");
+    assertThat(outlook(growth, week, 100, 200))
+        .isEqualTo("not in sight, because the data has not grown in the last 7 days");
+    assertThat(outlook(growth, week, 200, 200)).startsWith("now,");
+  }
+
+  @Test
+  void a_long_rest_keeps_the_forecast_and_older_growth_is_forgotten() {
+    var growth = new Growth();
+    growth.add(START, 0);
+    growth.add(START.plus(Duration.ofDays(30)), 30);
+    assertThat(outlook(growth, Duration.ofDays(30), 30, 40)).startsWith("in about 10 days");
+    growth.add(START.plus(Duration.ofDays(37)), 30);
+    assertThat(outlook(growth, Duration.ofDays(37), 30, 40)).startsWith("not in sight");
+  }
 }

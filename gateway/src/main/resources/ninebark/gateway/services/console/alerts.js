@@ -3,6 +3,7 @@ import {admin, command, may} from './api.js';
 import {Confirm, Dialog, Field, Form, Loaded, PlainTextWarning, Source, State, Table, TestButton, html, toast, useData} from './components.js';
 import {Destinations} from './destinations.js';
 import {time} from './format.js';
+import {RecentAlerts} from './overview.js';
 import {useState} from './preact.js';
 
 const REFRESH_SECONDS = 5;
@@ -51,6 +52,7 @@ export default function Alerts() {
           ]} />`}<//>
       <${Source} command="alerts list" />
     </section>
+    ${state.data && html`<section class="panel"><h2>Recent alerts</h2><${RecentAlerts} ...${state.data} /></section>`}
     <${Destinations} />
     ${dialog?.add && html`<${Add} names=${state.data?.receivers.map(one => one.name) ?? []} test=${test} onClose=${close} />`}
     ${dialog?.remove && html`<${Confirm} title=${`Remove ${dialog.remove}?`} action="Remove" onClose=${close}
@@ -70,9 +72,12 @@ function Add({names, test, onClose}) {
   const [typedName, setTypedName] = useState();
   const [taken] = useState(names);
   const name = typedName ?? kind;
-  const save = async ({scheme, server, secret, ...fields}) => {
+  const save = async ({scheme, server, port, secret, authority, ...fields}) => {
+    // Only certificates leave the browser, even if the file has a key beside them.
+    const certificates = (await authority?.text())?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)?.join('\n');
+    if (authority?.name && !certificates) throw new Error(`${authority.name} has no certificate in the format PEM.`);
     const given = Object.entries(fields).map(([field, text]) => [field, text.trim() || undefined]);
-    const receiver = {url: `${scheme}://${server?.trim()}`, ...Object.fromEntries(given), secret: secret || undefined};
+    const receiver = {url: `${scheme}://${port ? server.trim().replace(/:\d+$/, '') : server?.trim()}${port ? `:${port}` : ''}`, authority: certificates, ...Object.fromEntries(given), secret: secret || undefined};
     await command('/alerts/add', {name}, JSON.stringify(receiver));
     await test(name).catch(error => {
       throw new Error(`The receiver is saved, but its test failed: ${error.message.replace(`${name}: `, '')}`);
@@ -90,6 +95,8 @@ function Add({names, test, onClose}) {
     ${kind === 'mail' ? html`<${MailFields} />` : html`
       <${Field} label="Address" name="url" type="url" required placeholder=${KINDS[kind].example} hint=${KINDS[kind].hint} />
       ${KINDS[kind].secret && html`<${Field} label=${KINDS[kind].secret} name="secret" type="password" autocomplete="new-password" />`}`}
+    <${Field} label="Certificate of a private authority (optional)" name="authority" type="file"
+      hint="A PEM file such as ca.pem. You need it only if no public authority has signed the receiver's certificate." />
     <${PlainTextWarning} />
   <//><//>`;
 }
@@ -101,7 +108,10 @@ function MailFields() {
       <${Field} label="From (optional)" name="from" type="email" />
     </div>
     <div class="row">
-      <${Field} label="Mail server" name="server" required spellcheck=${false} pattern="[^\\/@]+" placeholder="smtp.example.org" hint="For another port, write HOST:PORT." />
+      <${Field} label="Mail server" name="server" required spellcheck=${false} pattern="[^\\/@]+" placeholder="smtp.example.org" />
+      <${Field} label="Port" name="port" type="number" min="1" max="65535" placeholder=${MAIL_SCHEMES[scheme].match(/\d+/)[0]} />
+    </div>
+    <div class="row">
       <${Field} as="select" label="Encryption" name="scheme" value=${scheme} onChange=${event => setScheme(event.target.value)}>
         ${Object.entries(MAIL_SCHEMES).map(([id, text]) => html`<option value=${id}>${text}</option>`)}<//>
     </div>

@@ -303,6 +303,23 @@ export async function may(...controls) {
 /** Returns true if a client without a login may read an object. */
 export const isPublic = async (bucket, key) => (await own('rights', 'POST', {rights: [{action: 's3:GetObject', bucket, key, isAnonymous: true}]}))[0];
 
+const MAX_RIGHTS = 1000;
+let waitingRows = [];
+
+/** Works like isPublic, but the rows of a listing share one request. */
+export function isRowPublic(bucket, key) {
+  const ask = () => {
+    const all = waitingRows;
+    waitingRows = [];
+    for (let rows; (rows = all.splice(0, MAX_RIGHTS)).length > 0;) {
+      const answers = own('rights', 'POST', {rights: rows.map(row => row.right)});
+      rows.forEach((row, index) => row.resolve(answers.then(list => list[index])));
+    }
+  };
+  if (waitingRows.length === 0) setTimeout(ask, 30);
+  return new Promise(resolve => waitingRows.push({right: {action: 's3:GetObject', bucket, key, isAnonymous: true}, resolve}));
+}
+
 /** Returns the address of the S3 endpoint that the user has last entered, or else a guess. */
 export const endpointOf = ({s3Path, port}) =>
   localStorage.getItem('endpoint') ?? (s3Path ? location.origin + s3Path : `${location.protocol}//${location.hostname}:${port}`);

@@ -1,13 +1,13 @@
 import {link} from './address.js';
-import {admin, allOf, may, s3, s3Xml, valueOf} from './api.js';
-import {Check, Dialog, Field, Form, Loaded, Source, Table, Tabs, VERSIONS_NEED_SPACE, html, useData} from './components.js';
+import {admin, allOf, isRowPublic, may, s3, s3Xml, settingOf, valueOf} from './api.js';
+import {Check, Dialog, Field, Form, Loaded, Source, Table, Tabs, VERSIONS_NEED_SPACE, attempt, html, useData} from './components.js';
 import {bytes, number, time} from './format.js';
 import Settings, {SETTINGS} from './bucket-settings.js';
 import Events from './events.js';
 import {LifecycleRules} from './lifecycle.js';
 import Objects from './objects.js';
 import ObjectPage from './object.js';
-import {useState} from './preact.js';
+import {useEffect, useState} from './preact.js';
 
 /** The list of buckets, or one of them: its objects, one object, its rules or its settings. */
 export default function Buckets({path: [bucket], query, session}) {
@@ -58,20 +58,48 @@ function List() {
   const use = useData(async () => new Map(
     mayReadUse ? (await admin('/quotas', {buckets: 'all'})).quotas.map(one => [one.name, one]) : []), [mayReadUse]);
   const name = bucket => valueOf(bucket, 'Name');
+  const marks = usePublicMarks(buckets.data?.map(name));
   if (buckets.data === null) return html`<${OpenByName} />`;
   return html`<div class="head"><h1>Buckets</h1>
       ${mayCreate && html`<button class="primary" onClick=${() => setCreating(true)}>Create bucket</button>`}</div>
     <section class="panel"><${Loaded} from=${buckets}>${all => html`
       <${Table} caption="Buckets" rows=${all} empty="There is no bucket yet." columns=${[
-        {name: 'name', of: bucket => html`<a class="name" href=${link('buckets', [name(bucket)])}>${name(bucket)}</a>`},
+        {name: 'name', of: bucket => html`<a class="name" href=${link('buckets', [name(bucket)])}>${name(bucket)}</a>${
+          marks.has(name(bucket)) && html` <span class="tag public">${marks.get(name(bucket))}</span>`}`},
         ...(mayReadUse ? [
-          {name: 'size', number: true, of: bucket => (use.data?.has(name(bucket)) ? bytes(use.data.get(name(bucket)).bytes) : '')},
+          {name: 'size of all versions', number: true, of: bucket => (use.data?.has(name(bucket)) ? bytes(use.data.get(name(bucket)).bytes) : '')},
           {name: 'versions', number: true, wide: true, of: bucket => (use.data?.has(name(bucket)) ? number(use.data.get(name(bucket)).objects) : '')},
         ] : []),
         {name: 'created', number: true, of: bucket => time(valueOf(bucket, 'CreationDate'))},
       ]} />
-      ${mayReadUse && html`<${Source} command="bucket quota show" />`}`}<//></section>
+      ${mayReadUse && html`<p class="quiet">Sizes include old versions, as quotas do. A restored or copied object counts again, even where it shares the space of its original.</p>
+        <${Source} command="bucket quota show" />`}`}<//></section>
     ${isCreating && html`<${Create} onClose=${() => setCreating(false)} />`}`;
+}
+
+/** Returns the buckets that anyone may read, or a part of them. They are examined one at a time, while the page is open. */
+function usePublicMarks(names) {
+  const [marks, setMarks] = useState(new Map());
+  useEffect(() => {
+    let isOpen = true;
+    const markOf = async bucket => {
+      const [mayRead] = await may([['s3:GetBucketPolicyStatus', 's3:GetBucketPublicAccessBlock'], bucket]);
+      return mayRead && (await settingOf(bucket, '', {policyStatus: ''}))?.includes('>true<')
+        && !(await settingOf(bucket, '', {publicAccessBlock: ''}))?.includes('<RestrictPublicBuckets>true') && 'partly public';
+    };
+    const read = async () => {
+      const whole = await Promise.all(names.map(bucket => isRowPublic(bucket, 'x')));
+      setMarks(new Map(names.filter((_, index) => whole[index]).map(bucket => [bucket, 'public'])));
+      for (const bucket of names.filter((_, index) => !whole[index])) {
+        // A bucket may have been deleted meanwhile.
+        const mark = isOpen && await markOf(bucket).catch(() => false);
+        if (mark) setMarks(old => new Map(old).set(bucket, mark));
+      }
+    };
+    if (names) attempt(read);
+    return () => (isOpen = false);
+  }, [names?.join()]);
+  return marks;
 }
 
 /** Opens a bucket for a user who may use it, but not list all of them. */

@@ -33,7 +33,7 @@ function AllDisks() {
       <div class="head"><h2>${status.hasLocalDisks ? 'Disks' : 'Disks by availability zone'}</h2>
         ${mayManage && html`<button onClick=${() => setDialog({add: true})}>${!status.hasLocalDisks ? 'Add disks' : hasDrives(disks) ? 'How to add a drive' : 'Add a disk'}</button>`}</div>
       ${status.hasLocalDisks
-        ? html`<section class="panel" aria-label="Disks"><div class="disks">${disks.map(disk => html`<${Tile} key=${disk.disk} disk=${disk} isLocal onOpen=${setDialog} />`)}</div></section>`
+        ? html`<section class="panel" aria-label="Disks"><div class="disks">${disks.map(disk => html`<${Tile} key=${disk.disk} disk=${disk} onOpen=${setDialog} />`)}</div></section>`
         : html`<div class="zones">${status.azs.map(zone => html`<${Zone} key=${zone.az} zone=${zone} nodes=${status.nodes.filter(node => node.az === zone.az)}
           disks=${disks} onOpen=${setDialog} />`)}</div>`}
       <${Source} command="disk list" metrics=${['disk_used_bytes', 'disk_capacity_bytes']} />
@@ -79,10 +79,11 @@ function fill({usedBytes, capacityBytes}) {
   return `${used > 0 && used < 1 ? '< 1' : Math.round(used)} % of ${bytes(capacityBytes)}`;
 }
 
-function Tile({disk, isLocal, onOpen}) {
+/** A tile stands below the name of its machine, so it shows only the folder. */
+function Tile({disk, onOpen}) {
   const [level, words] = stateOf(disk);
   return html`<button class=${`disk ${level}`} onClick=${() => onOpen({disk: disk.disk})}>
-    <code>${diskName(disk, isLocal)}</code>
+    <code>${diskName(disk, true)}</code>
     <${State} level=${level}>${words}<//>
     <${Meter} label="Used space" part=${disk.usedBytes} whole=${disk.capacityBytes} />
     <small>${fill(disk)}</small>
@@ -139,7 +140,7 @@ function Node({name, disks, mayManage, onChange, onClose}) {
   if (asked) return html`<${asked} select=${select} refusals=${refusals} name=${`node ${name}`} onClose=${() => { ask(); onChange(); }} />`;
   return html`<${Dialog} title=${`Node ${name}`} onClose=${onClose}>
     <${Table} caption="Disks" rows=${disks.map(disk => ({...disk, key: disk.disk}))} empty="It was removed." columns=${[
-      {name: 'disk', of: disk => html`<code>${disk.disk.slice(0, 8)}</code>`},
+      {name: 'disk', of: disk => html`<code>${diskName(disk, true)}</code>`},
       {name: 'state', of: disk => html`<${State} level=${stateOf(disk)[0]}>${stateOf(disk)[1]}<//>`},
       {name: 'used', number: true, of: disk => bytes(disk.usedBytes)},
     ]} />
@@ -219,7 +220,7 @@ function useFinish(left) {
 function MayFail({classes}) {
   return html`<section class="panel"><h2>What may fail now</h2>
     <${Table} caption="What may fail now" rows=${classes.map((one, key) => ({...one, key}))} columns=${[
-      {name: 'storage classes', of: namesOf},
+      {name: 'storage classes', of: one => namesOf(one, classes.length)},
       {name: 'drives', of: one => one.tolerance ? html`<${State} level=${levelOf(one.tolerance)}>
         ${one.tolerance.remainingRedundancy < 0 ? 'some objects are unreadable' : one.tolerance.remainingRedundancy === 0 ? 'none' : `any ${one.tolerance.remainingRedundancy}`}<//>` : one.refusal},
       {name: 'when all disks are healthy', of: one => one.tolerance?.survives.replace('survives ', '') ?? ''},
@@ -236,13 +237,13 @@ function Repair({repair, disks}) {
   const offline = disks.filter(disk => disk.givenUp);
   const last = Math.max(0, ...restoring.map(disk => disk.restoration.secondsLeft ?? 0));
   return html`<section class="panel"><h2>Repair</h2><dl class="facts">
-    <dt>waiting</dt><dd>${left ? count(left, 'stripe') : offline.length ? 'nothing yet' : disks.some(disk => disk.state === 'offline' && disk.groups) ? 'for an offline disk to return or to be replaced' : 'no stripe'}</dd>
+    <dt>now</dt><dd>${left ? `${count(left, 'stripe waits', 'stripes wait')} for repair; a stripe is a piece of data with its parity` : offline.length ? 'not begun yet' : disks.some(disk => disk.state === 'offline' && disk.groups) ? 'waiting for an offline disk to return or to be replaced' : 'nothing needs repair'}</dd>
     ${waiting.map(([redundancy, one]) => html`<dt></dt><dd><${State} level=${redundancy < 1 ? 'critical' : 'warning'}>${count(one, 'stripe')} can lose ${redundancy < 0 ? 'nothing: unreadable now' : `${count(redundancy, 'more shard')}`}<//></dd>`)}
     ${left > 0 && html`<dt>expected end</dt><dd>${finish ? ago(finish) : repair.running ? 'being estimated' : 'waits'}</dd>`}
     ${offline.length > 0 && html`<dt>begins</dt><dd>${ago(Math.min(...offline.map(disk => new Date(disk.givenUp))))}, unless ${offline.length === 1 ? 'the offline disk returns' : 'the offline disks return'} before</dd>`}
     ${restoring.length > 0 && html`<dt>disks</dt><dd>${count(restoring.length, 'disk')} being restored${last > 0 && `, ready in ${span(last)}`}</dd>`}
     ${repair.networkEvent && html`<dt>suspended</dt><dd>So many disks went offline at once that the network is the likely cause.</dd>`}
-    <dt>done</dt><dd>${count(repair.repairedShards, 'shard')} since the start</dd>
+    <dt>repaired</dt><dd>${count(repair.repairedShards, 'shard')} since the server started</dd>
   </dl><${Source} command="disk scrub status" metrics=${['repair_queue', 'repair_shards_total']} /></section>`;
 }
 
@@ -277,10 +278,10 @@ function Rebalancing({list, mayWork, onChange}) {
     <div class="head"><h2>Rebalancing</h2>${mayWork && (list.rebalancing
       ? html`<${WorkButton} path="/rebalance/stop" onChange=${onChange}>Stop<//>` : html`<${WorkButton} path="/rebalance/start" onChange=${onChange}>Start now<//>`)}</div>
     <dl class="facts">
-      <dt>now</dt><dd>${list.movingGroups ? `data moves in ${count(list.movingGroups, 'placement group')}` : list.rebalancing ? 'evening out the use of the disks' : 'no data is moving'}</dd>
+      <dt>now</dt><dd>${list.movingGroups ? `${count(list.movingGroups, 'part')} of the data moving to other disks` : list.rebalancing ? 'evening out the use of the disks' : 'no data is moving'}</dd>
       ${list.movingGroups > 0 && html`<dt>expected end</dt><dd>${end ? ago(end) : 'being estimated'}</dd>`}
-      ${Object.entries(list.waiting).map(([reason, groups]) => html`<dt>waiting</dt><dd>${count(groups, 'placement group')}: ${reason}</dd>`)}
-      <dt>moved</dt><dd>${bytes(list.movedBytes)} since the start</dd>
+      ${Object.entries(list.waiting).map(([reason, groups]) => html`<dt>waiting</dt><dd>${count(groups, 'move')} of data, because ${reason}</dd>`)}
+      <dt>moved</dt><dd>${bytes(list.movedBytes)} since the server started</dd>
     </dl><${Source} command="disk rebalance status" metrics=${['rebalance_groups', 'rebalance_bytes_total']} /></section>`;
 }
 

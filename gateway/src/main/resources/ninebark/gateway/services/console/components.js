@@ -170,11 +170,11 @@ export function Confirm({title, action, onConfirm, onClose, children}) {
 
 // Tables
 
-const classOf = ({number, wide}) => `${number ? 'number' : ''} ${wide ? 'wide' : ''}`;
+const classOf = ({number, wide, narrow}) => `${number ? 'number' : ''} ${wide ? 'wide' : narrow ? 'narrow' : ''}`;
 
 /**
- * A table. Each column is {name, of, number, wide}: its title, a function that returns the content of a cell, whether the
- * content is a number, and whether narrow screens leave the column out. A column of buttons has the name ''.
+ * A table. Each column is {name, of, number, wide, narrow}: its title, a function that returns the content of a cell, whether the
+ * content is a number, and whether only wide or narrow screens have the column. A column of buttons has the name ''.
  * A table of states has a name, a state and numbers in each row; narrow screens show them below each other.
  */
 export function Table({caption, columns, rows, states, empty = 'Nothing here yet.'}) {
@@ -227,7 +227,7 @@ export function VirtualList({label, count, rowHeight = 36, render, onEnd}) {
  * have their history.
  */
 export function Source({command, metrics = []}) {
-  return html`<details class="source"><summary>Source</summary>
+  return html`<details class="source"><summary>The same on the command line</summary>
     <p>Command: <code>ninebark ${command}</code></p>
     ${metrics.length > 0 && html`<p>Metrics: ${metrics.map((metric, index) => html`${index > 0 && ', '}<code>ninebark_${metric}</code>`)}</p>`}
   </details>`;

@@ -52,8 +52,8 @@ export function errorsOf({errors}) {
   return counts.filter(([amount]) => amount > 0).map(([amount, name]) => count(amount, name)).join(', ') || 'none';
 }
 
-/** Returns the name by which people know a disk: on a single server its folder, else the beginning of its id. */
-export const diskName = (disk, isLocal) => isLocal && disk.drive?.folder || disk.disk.slice(0, 8);
+/** Returns the name by which people know a disk: its folder, in a cluster after its machine. */
+export const diskName = (disk, isLocal) => (disk.drive?.folder ? `${isLocal ? '' : `${disk.node}:`}${disk.drive.folder}` : disk.disk.slice(0, 8));
 
 /** Returns the serial numbers among the names of a drive's hardware. */
 export const serial = drive => drive.serial.split(';')[0].split(' + ').filter(name => !name.includes(':')).join(' + ');
@@ -96,7 +96,7 @@ export function Trouble({hasHeadline, except}) {
     if (!data) return error && !hasHeadline && line('warning', `The state of the store is unknown. ${error.message}`);
     const {health, headline, hasLocalDisks} = data.status;
     const marked = data.disks.filter(disk => needsDrive(disk) || disk.restoration);
-    const drive = disk => html`Drive <code>${disk.drive.folder || disk.disk.slice(0, 8)}</code>${!hasLocalDisks && ` of ${disk.node}`}`;
+    const drive = disk => html`Drive <code>${diskName(disk, hasLocalDisks)}</code>`;
     const news = disk => (isReleased(disk) ? 'is being replaced.' : isSound(disk) ? 'is being restored.'
       : `${disk.failed ? 'has failed' : 'does not work'}${disk.fault ? `: ${disk.fault}` : ''}.`);
     return [

@@ -31,6 +31,12 @@ export async function* pagesOf(bucket, prefix, {delimiter, withDeleted, signal})
   }
 }
 
+/** Returns true if a folder that is listed with the deleted objects has no others. */
+export async function isDeletedFolder(bucket, prefix) {
+  const page = await (await s3(bucket, '', {query: {'list-type': 2, 'max-keys': 1, prefix}})).text();
+  return !page.includes('<Contents>') && fieldOf(page, 'IsTruncated') !== 'true';
+}
+
 /** Yields the objects among some entries and in their folders, a page at a time. */
 export async function* objectsIn(bucket, chosen, signal) {
   yield chosen.filter(one => !one.isFolder);

@@ -245,7 +245,7 @@ function Shards({stripe, stripes, isLocal}) {
   return html`<div class="azs">${azs.map(az => html`<div><h3>${az}</h3><ul>
       ${stripe.shards.filter(shard => isLocal || shard.az === az).map(shard => html`<li>
         <${State} level=${SHARDS[shard.state][0]}>shard ${shard.shard} <span class="quiet">${
-          `${isLocal ? '' : `${shard.node}, `}disk ${shard.disk.slice(0, 8)}${SHARDS[shard.state][1]}`}</span><//></li>`)}</ul></div>`)}</div>
+          `${isLocal ? '' : `${shard.node}:`}${shard.folder ?? shard.disk.slice(0, 8)}${SHARDS[shard.state][1]}`}</span><//></li>`)}</ul></div>`)}</div>
     <p class="quiet">${stripe.scheme}${stripes > 1 ? `; the first of ${count(stripes, 'examined stripe')}` : ''}</p>`;
 }
 

@@ -1,9 +1,9 @@
 import {link} from './address.js';
-import {download, isPublic, may, s3Xml, urlOf, valueOf} from './api.js';
+import {download, isPublic, isRowPublic, may, s3Xml, urlOf, valueOf} from './api.js';
 import {Check, Failure, Field, Form, State, VirtualList, attempt, html, useData} from './components.js';
 import {Delete, Download, NewFolder, Restore, Size} from './folder-actions.js';
 import {bytes, count, number, time} from './format.js';
-import {useListing} from './listing.js';
+import {isDeletedFolder, useListing} from './listing.js';
 import {useEffect, useState} from './preact.js';
 import {Publish, TO_PUBLISH} from './publish.js';
 import {filesOf, upload, useUploaded} from './uploads.js';
@@ -67,9 +67,7 @@ export default function Objects({bucket, prefix, session, withDeleted, setWithDe
     const name = entry.key.slice(prefix.length);
     return html`<div class="entry" role="listitem" key=${entry.key}>
       <input type="checkbox" aria-label=${`Select ${name}`} checked=${selected === ALL || selected.has(entry.key)} onChange=${() => toggle(entry)} disabled=${selected === ALL || entry.isDeleted} />
-      <a class=${entry.isFolder ? 'name folder' : 'name'} title=${name}
-        href=${link('buckets', [bucket], entry.isFolder ? {prefix: entry.key} : {object: entry.key})}>${name}</a>
-      <span class="number">${entry.isFolder ? '' : entry.isDeleted ? 'deleted' : bytes(entry.size)}</span>
+      <${NameAndSize} bucket=${bucket} entry=${entry} name=${name} mayBeDeleted=${withDeleted && here.data?.mayList} />
       <span class="number when">${entry.isFolder ? '' : time(entry.modified)}</span>
     </div>`;
   };
@@ -119,6 +117,29 @@ export default function Objects({bucket, prefix, session, withDeleted, setWithDe
     </section>
     ${dialog && html`<${dialog.view} bucket=${bucket} folder=${prefix} chosen=${dialog.subject} versioning=${here.data.versioning} session=${session}
       onClose=${() => setDialog()} onChange=${() => { setSelected(new Map()); reload(); here.reload(); }} />`}`;
+}
+
+/** A row asks for its marks only if it stays in view for this time, so that scrolling sends no requests. */
+const MARK_DELAY_MILLIS = 150;
+
+function NameAndSize({bucket, entry, name, mayBeDeleted}) {
+  const [marks, setMarks] = useState({});
+  useEffect(() => {
+    const read = async () => {
+      const [isOpen, isDeleted] = await Promise.all([
+        isRowPublic(bucket, entry.isFolder ? `${entry.key}x` : entry.key), entry.isFolder && mayBeDeleted && isDeletedFolder(bucket, entry.key)]);
+      setMarks({isOpen, isDeleted});
+    };
+    // The user may not be allowed to list this folder. Its row is still right without marks.
+    const timer = setTimeout(() => read().catch(() => setMarks({})), MARK_DELAY_MILLIS);
+    return () => clearTimeout(timer);
+  }, [entry, mayBeDeleted]);
+  const isDeleted = entry.isDeleted || marks.isDeleted;
+  return html`<span class=${isDeleted ? 'marked deleted' : 'marked'}>
+      <a class=${entry.isFolder ? 'name folder' : 'name'} title=${name}
+        href=${link('buckets', [bucket], entry.isFolder ? {prefix: entry.key} : {object: entry.key})}>${name}</a>
+      ${marks.isOpen && !isDeleted && html`<span class="tag public">public</span>`}</span>
+    <span class="number">${isDeleted ? 'deleted' : entry.isFolder ? '' : bytes(entry.size)}</span>`;
 }
 
 function progressOf({entries, nameCount, hasMore, isSorted}) {

@@ -55,8 +55,8 @@ export default function ReplaceDrive({id, hasBegun}) {
         ${index === step && html`<${[Release, Exchange, Restore][step]} disk=${disk} status=${status} refusal=${refusal} isClosing=${isClosing}
           onRelease=${mayManage && release} onKeep=${mayManage && keep} />`}
       </li>`)}</ol>
-      ${step === DONE && html`<p class=${`notice ${status.hasOnlyTenantWarnings ? 'ok' : status.health}`} role="status"><strong>The disk holds all its data again. </strong>
-        ${status.health === 'ok' || status.hasOnlyTenantWarnings ? 'You may replace the next one.' : `Do not replace another drive yet. ${sentence(status.headline)}`}</p>`}
+      ${step === DONE && html`<p class=${`notice ${status.hasOnlyTenantWarnings ? 'ok' : status.health}`} role="status"><strong>This drive is replaced and rebuilt. </strong>
+        ${status.health === 'ok' || status.hasOnlyTenantWarnings ? 'You may replace the next one.' : `Apart from it, the store still has a problem, so wait before you replace another one: ${status.findings[0].what}.`}</p>`}
       <${Source} command=${`disk replace ${shellWord(diskName(disk, status.hasLocalDisks))}`} />
     </section>`}<//>`;
 }
