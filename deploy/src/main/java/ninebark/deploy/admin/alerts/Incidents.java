@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.alerts;
 
+import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -14,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import ninebark.deploy.admin.alerts.AlertState.Incident;
 import ninebark.deploy.admin.status.Finding;
 import ninebark.storagenode.units.Amounts;
@@ -306,7 +306,7 @@ final class Incidents {
   private Map<String, String> failedDisks(String topic, Incident before) {
     var failed = new TreeMap<>(before.incarnations());
     for (var one : findingsOf(topic)) {
-      var name = one.subject().replaceFirst(" \\([^(]*$", "");
+      var name = Pattern.compile(" \\([^(]*$").matcher(one.subject()).replaceFirst("");
       if (AlertRule.of(one) == AlertRule.DRIVE && incarnations.containsKey(name)) {
         failed.putIfAbsent(name, incarnations.get(name));
       }
