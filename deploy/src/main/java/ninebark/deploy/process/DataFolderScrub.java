@@ -3,6 +3,7 @@ package ninebark.deploy.process;
 import java.io.IOException;
 import java.util.List;
 import ninebark.metadata.IndexInspector;
+import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.mirror.MemberMirrors;
 
 /** Scrubs what a store needs besides its shards: the secret files, the index and its mirrors. */
@@ -20,6 +21,9 @@ record DataFolderScrub(StoreData data) implements IndexInspector {
     // A damaged replica cannot repair its mirrors, and the next start needs what is left of them.
     if (found.damage().isEmpty() && mirrors.isPresent()) {
       mirrors.get().scrub();
+    }
+    if (data.mirrors().filter(IndexMirrors::isRestorationDue).isPresent()) {
+      data.restorationDue.complete(null);
     }
     return found;
   }

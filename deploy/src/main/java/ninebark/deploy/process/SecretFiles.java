@@ -15,6 +15,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ninebark.deploy.admin.client.LocalServer;
 import ninebark.deploy.admin.status.ShareReport;
 import ninebark.deploy.membership.Admission;
 import ninebark.deploy.membership.MembershipFile;
@@ -29,8 +30,10 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.FailureDomains.PhysicalDrive;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
+import ninebark.storagenode.file.PageCache;
 import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.shard.LocalDisks;
 import org.slf4j.Logger;
@@ -65,6 +68,7 @@ final class SecretFiles {
   private Optional<String> keyText = Optional.empty();
 
   private Optional<String> credentialsText = Optional.empty();
+  private Optional<String> adminKeyText = Optional.empty();
   private Optional<Situation> verified = Optional.empty();
   private Deadline nextReading = Deadline.after(INTERVAL);
   private boolean isComplete;
@@ -123,6 +127,11 @@ final class SecretFiles {
 
   void scrub() {
     synchronized (lock) {
+      // Without this, the page cache could hide a bad sector until the next start.
+      Stream.of(
+              RootKey.FILE, DiskFolders.CREDENTIALS.name(), DataFolder.MEMBERSHIP, LocalServer.FILE)
+          .map(data.root()::resolve)
+          .forEach(PageCache::evict);
       repair(true);
     }
   }
@@ -177,6 +186,8 @@ final class SecretFiles {
         .flatMap(Optional::stream)
         .forEach(shares -> complete.retainAll(shares.disks()));
 
+    repairAdminKey();
+
     var drives = new HashMap<UUID, String>();
     var exempt = new HashSet<UUID>();
     var tree = FailureDomains.ofServer(now.sound.stream().filter(disk -> !isInside(disk)).toList());
@@ -202,6 +213,23 @@ final class SecretFiles {
     isComplete = faults.isEmpty() && complete.size() == holders.usable().size();
     verified = Optional.of(now);
     nextReading = Deadline.after(INTERVAL);
+  }
+
+  /** Without this file, the owner's commands would fail until the next start. */
+  private void repairAdminKey() {
+    var file = PinnedFolder.locate(data.root().resolve(LocalServer.FILE));
+    var found = PrivateFile.readIfPossible(file);
+    if (found.isPresent()) {
+      adminKeyText = found;
+    } else if (adminKeyText.isPresent() && BadSectors.isUnreadable(file)) {
+      try {
+        // Commands find the server by its open descriptor of this file, so it is not replaced.
+        Files.writeString(file, adminKeyText.get());
+        LOG.error("{}: had a bad sector, and has been written again", file);
+      } catch (IOException failure) {
+        LOG.error("{}: has a bad sector, and cannot be written again", file, failure);
+      }
+    }
   }
 
   private Optional<SharedSecret.Verified> attempt(
@@ -252,7 +280,7 @@ final class SecretFiles {
       // An invalid edit becomes a warning. To undo it silently would keep the old secret valid.
       var _ = RootCredentials.find(Map.of(), file);
       credentialsText = found;
-    } else if (hasDrives && credentialsText.isPresent()) {
+    } else if (credentialsText.isPresent() && (hasDrives || BadSectors.isUnreadable(file))) {
       PrivateFile.repair(file, credentialsText.get());
     }
     return credentialsText.map(text -> DiskFolders.CREDENTIALS.store(text, holders, renews));

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Neither Ratis nor RocksDB can continue after a failed write. If a {@link Shortage} has caused
  * it, their files are as sound as after a crash, so a new start continues with them. After any
- * other fault, the start needs a mirror on another drive, and without one the process ends.
+ * other fault, the start needs a mirror or other replicas, and without them the process ends.
  */
 public record ServerLoop(
     NinebarkConfig settings,
@@ -106,6 +106,11 @@ public record ServerLoop(
       hasStarted.set(true);
       if (process instanceof Store store) {
         failure.store = Optional.of(store);
+        store.whenRestorationIsDue(
+            () -> {
+              LOG.error("starting again with a mirror of the index, because the index is damaged");
+              signal.restart();
+            });
       }
       listener.started(process);
       if (signal.await()) {
@@ -191,13 +196,13 @@ public record ServerLoop(
       boolean isShortage = Shortage.of(cause).isPresent();
       if (first.get() != null) {
         LOG.debug("the failed index reports a further error", cause);
-      } else if (!isShortage && store.filter(Store::hasMirroredIndex).isEmpty()) {
+      } else if (!isShortage && store.filter(running -> running.canRepairIndex(cause)).isEmpty()) {
         signal.fail(cause);
       } else if (first.compareAndSet(null, cause)) {
         LOG.error(
             isShortage
                 ? "starting again as soon as there is room, because the index could not be written"
-                : "starting again with a mirror of the index, because the index has failed",
+                : "starting again with another copy of the index, because the index has failed",
             cause);
         signal.restart();
       }

@@ -213,9 +213,17 @@ public final class Store implements ServerProcess {
     return data.backend.replica().map(SelfRepairingIndex::reserve);
   }
 
-  /** Returns true if the index can be restored without the data folder. */
-  boolean hasMirroredIndex() {
-    return data.mirrors().filter(all -> !all.disks().isEmpty()).isPresent();
+  /** Returns true if a new start can repair the index after this failure. */
+  boolean canRepairIndex(Throwable failure) {
+    if (data.mirrors().isEmpty()) {
+      return SelfRepairingIndex.isDamage(failure);
+    }
+    return !data.mirrors().get().disks().isEmpty() || data.mirrors().get().isRestorationDue();
+  }
+
+  /** Runs an action when the index is damaged and a new start would restore it from a mirror. */
+  void whenRestorationIsDue(Runnable action) {
+    var _ = data.restorationDue.thenRun(action);
   }
 
   /** Returns true if this start has created the store. */

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import ninebark.deploy.admin.client.LocalServer;
@@ -80,6 +81,9 @@ final class StoreData {
   private volatile Optional<SecretFiles> secrets = Optional.empty();
 
   final DataFolder folder;
+
+  /** Completes when the scrub has found damage in the index that a new start would repair. */
+  final CompletableFuture<Void> restorationDue = new CompletableFuture<>();
 
   /** True if this start has created the store. */
   final boolean isNew;

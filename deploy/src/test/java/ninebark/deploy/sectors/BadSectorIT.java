@@ -110,7 +110,7 @@ class BadSectorIT {
   void a_server_heals_bad_sectors_in_every_kind_of_file() throws Exception {
     addServer(SETTINGS, fileSystems(3));
     store.start();
-    play(rounds(3, "1:SCRUB:MIDDLE:1 2:COMPACTION:MIDDLE:8 1:START:END:8"));
+    play(rounds(3, "0:START:START:1 2:COMPACTION:MIDDLE:8 0:SCRUB:END:1"));
   }
 
   @Test
@@ -119,7 +119,7 @@ class BadSectorIT {
     store.add(SETTINGS, IN_MEMORY, IN_MEMORY, IN_MEMORY);
     store.add(SETTINGS, IN_MEMORY, IN_MEMORY, IN_MEMORY);
     store.start();
-    play(rounds(3, "0:SCRUB:START:1 1:DOWNLOAD:MIDDLE:8"));
+    play(rounds(3, "0:START:START:1 0:SCRUB:START:1"));
   }
 
   private void play(List<Round> rounds) throws Exception {

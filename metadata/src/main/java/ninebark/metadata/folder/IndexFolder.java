@@ -52,6 +52,7 @@ public final class IndexFolder implements AutoCloseable {
   private static final int VERSION = 1;
   private static final Pattern IDENTITY =
       Pattern.compile("ninebark-index 1\ngroup ([0-9a-f-]{36})\nreplica (\\S+)\n");
+  private static final Pattern GROUP = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
   private static final Pattern INSTALLED =
       Pattern.compile("ninebark-index-installed 1\nterm (\\d{1,18})\nindex (\\d{1,18})\n");
 
@@ -106,7 +107,14 @@ public final class IndexFolder implements AutoCloseable {
         requireEmpty(folder);
         write(file, replica, newGroup);
       }
-      return new IndexFolder(folder, channel, replica, read(file, replica), reserve);
+      var ofLog = groupOfUnreadable(folder);
+      if (ofLog.isPresent()) {
+        write(file, replica, ofLog.get());
+      }
+      var opened = new IndexFolder(folder, channel, replica, read(file, replica), reserve);
+      // Our lock protects the log, and Ratis could not overwrite its own if that had a bad sector.
+      Files.deleteIfExists(opened.segments().resolveSibling("in_use.lock"));
+      return opened;
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
@@ -120,10 +128,33 @@ public final class IndexFolder implements AutoCloseable {
 
   /** Returns true if the folder contains a replica that belongs to no group of several machines. */
   public static boolean isStandalone(Path folder, UUID cluster) throws IOException {
+    var ofLog = groupOfUnreadable(folder);
+    if (ofLog.isPresent()) {
+      return !ofLog.get().equals(cluster);
+    }
     return exists(folder)
         && !ChecksummedText.read(folder.resolve("identity"), VERSION, IDENTITY)
             .group(1)
             .equals(cluster.toString());
+  }
+
+  /** Returns the group for which the log's folder is named, if the identity has a bad sector. */
+  private static Optional<UUID> groupOfUnreadable(Path folder) throws IOException {
+    if (!BadSectors.isUnreadable(folder.resolve("identity")) || !hasLog(folder)) {
+      return Optional.empty();
+    }
+    try (var entries = Files.list(folder.resolve("log"))) {
+      var groups =
+          entries.map(entry -> entry.getFileName().toString()).filter(GROUP::matches).toList();
+      return groups.size() == 1
+          ? Optional.of(UUID.fromString(groups.getFirst()))
+          : Optional.empty();
+    }
+  }
+
+  /** Returns true if a bad sector has cost a replica the record of its term and vote. */
+  public static boolean hasLostVote(Path folder) {
+    return BadSectors.isUnreadable(folder.resolve("hard-state"));
   }
 
   private static void lock(Path folder, FileChannel channel) throws IOException {

@@ -132,6 +132,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   private volatile boolean isClosing;
 
+  /** True if this start has tried in vain to restore the replica. */
+  private volatile boolean hasNoSoundMirror;
+
   /** True if disks on the replica's own device may have files of mirrors that are not used. */
   private boolean hasUnusedFiles = true;
 
@@ -249,6 +252,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       Files.move(damagedSet(), ownSet(), StandardCopyOption.REPLACE_EXISTING);
       if (isCurrent() && restoreNewest("its files are damaged").isEmpty()) {
         LOG.error("index in {}: damaged, and no disk has a sound mirror of it", home);
+        hasNoSoundMirror = true;
       }
     }
   }
@@ -727,6 +731,11 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       Files.move(ownSet(), damagedSet(), StandardCopyOption.REPLACE_EXISTING);
       witnesses.replicaSet = damagedSet();
     }
+  }
+
+  /** Returns true if a new start would restore the damaged replica from a mirror. */
+  public synchronized boolean isRestorationDue() {
+    return witnesses.replicaSet.equals(damagedSet()) && !hasNoSoundMirror;
   }
 
   /**

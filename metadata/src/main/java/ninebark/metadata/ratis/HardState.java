@@ -70,7 +70,7 @@ public final class HardState {
 
   /** Replaces a lost hard state, so that the replica obeys no leader of an earlier term. */
   public static void restoreIfMissing(IndexFolder folder, long term) throws IOException {
-    if (Files.notExists(folder.hardState())) {
+    if (Files.notExists(folder.hardState()) || IndexFolder.hasLostVote(folder.path())) {
       write(folder.hardState(), new Saved(term, ""));
     }
   }

@@ -34,6 +34,11 @@ public final class IndexScrub implements Worker.Owner, AutoCloseable {
   /** Shortest time between two passes that reads of damaged data trigger. */
   private static final Duration DAMAGE_INTERVAL = Duration.ofMinutes(1);
 
+  /**
+   * Time after which a pass sees whether damage was repaired. It doubles while the damage stays.
+   */
+  private static final Duration FIRST_RECHECK = Duration.ofSeconds(15);
+
   private final IndexInspector index;
   private final ScrubConfig config;
   private final ScrubControl control;
@@ -98,6 +103,7 @@ public final class IndexScrub implements Worker.Owner, AutoCloseable {
     int startsSeen = control.starts();
     var due = clock.instant().plus(config.startDelay());
     var damageDue = clock.instant();
+    var recheck = FIRST_RECHECK;
     var watch = new Activity.Watch();
     while (!control.isClosed()) {
       if (StoreTime.isInFuture(damageDue.minus(DAMAGE_INTERVAL), clock.instant())) {
@@ -110,7 +116,10 @@ public final class IndexScrub implements Worker.Owner, AutoCloseable {
           || (control.pausedUntil().isEmpty() && (isRequested || !clock.instant().isBefore(due)))) {
         startsSeen = control.starts();
         var _ = rounds.attempt(this::inspect);
-        due = clock.instant().plus(config.interval(DeviceClass.FLASH));
+        var interval = config.interval(DeviceClass.FLASH);
+        boolean isDamaged = !progress.damage().isEmpty() && recheck.compareTo(interval) < 0;
+        due = clock.instant().plus(isDamaged ? recheck : interval);
+        recheck = isDamaged ? recheck.multipliedBy(2) : FIRST_RECHECK;
         damageDue = clock.instant().plus(DAMAGE_INTERVAL);
       }
       watch.dueIn(

@@ -64,8 +64,19 @@ public final class BadSectors {
     }
   }
 
-  /** A file system that has shut down hides the file by which a probe recognizes its folder. */
-  private static void probe(Path folder) throws IOException {
+  /** Returns true if a small file has a bad sector. Its reader reports any other fault. */
+  public static boolean isUnreadable(Path file) {
+    try {
+      var _ = readAllBytes(file);
+      return false;
+    } catch (IOException failure) {
+      return failure instanceof BadSectorException;
+    }
+  }
+
+  /** Fails unless the drive of a folder works. */
+  public static void probe(Path folder) throws IOException {
+    // A file system that has shut down hides the file by which a probe recognizes its folder.
     Folders.sync(folder);
     StalledDevices.probe(folder);
   }

@@ -20,7 +20,7 @@ public final class KeptFolders {
     HISTORY("kept-history-"),
     /** A data folder with the files or the root key of another store. */
     OTHER_STORE("kept-other-store-"),
-    /** The audit log of a former data folder. */
+    /** The audit log of a former data folder, or one that cannot be continued. */
     AUDIT_LOG("kept-audit-");
 
     private final String prefix;

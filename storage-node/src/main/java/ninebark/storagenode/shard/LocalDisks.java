@@ -12,9 +12,11 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -793,6 +795,23 @@ public final class LocalDisks implements Disks {
               .allMatch(PlatformFiles::contains)
           && new RealDiskFiles(folder).list(ContainerFormat.FOLDER).isEmpty();
     }
+  }
+
+  /** Returns the clusters of those disks of a data folder that can be read. */
+  public static Set<UUID> clusters(Path dataFolder) throws IOException {
+    var folders = diskFolders(dataFolder);
+    var stalled = StalledDevices.among(folders);
+    var found = new HashSet<UUID>();
+    for (var folder : folders) {
+      try {
+        if (!stalled.contains(folder)) {
+          identity(folder).ifPresent(disk -> found.add(disk.cluster()));
+        }
+      } catch (IOException offline) {
+        LOG.debug("{}: cannot be read", folder, offline);
+      }
+    }
+    return found;
   }
 
   /** Returns the identity of a disk, of any cluster; empty if the folder is none. */

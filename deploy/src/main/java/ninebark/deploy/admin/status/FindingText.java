@@ -36,7 +36,7 @@ public enum FindingText {
   INDEX_DAMAGED(
       Level.CRITICAL,
       "a file of the index is damaged: {000012.sst}",
-      "{restart the server: it restores the index from its mirror}"),
+      "{the server restores the index from a mirror by itself; if this stays, see deploy/docs/operations/RECOVERY.md}"),
   REPLICAS_DIFFER(
       Level.CRITICAL,
       "index replica {a} has applied other changes than a peer, and no majority decides which is right",
@@ -100,7 +100,7 @@ public enum FindingText {
       "move that folder off the drive, and keep it for as long as any data may need its key"),
   AUDIT_LOG_KEPT(
       Level.OK,
-      "{/mnt/d2/kept-audit-1a2b3c4d} has the audit log of a former data folder",
+      "{/mnt/d2/kept-audit-1a2b3c4d} has an earlier audit log, of a former data folder or with a bad sector",
       "no action is needed; archive or delete that folder when you like"),
   INDEX_MIRRORS_MISSING(
       Level.WARNING,

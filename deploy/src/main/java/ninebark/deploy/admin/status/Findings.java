@@ -274,7 +274,8 @@ final class Findings {
           FindingText.INDEX_DAMAGED,
           damage,
           switch (snapshot.replicas()) {
-            case Replicas.Single _ -> "restart the server: it restores the index from its mirror";
+            case Replicas.Single _ ->
+                "the server restores the index from a mirror by itself; if this stays, see deploy/docs/operations/RECOVERY.md";
             case Replicas.Reported few when few.all().size() < 3 ->
                 "stop all machines, and run 'ninebark recover index --from-replica'; see deploy/docs/operations/RECOVERY.md";
             case Replicas.Reported _, Replicas.Unavailable _ ->

@@ -15,6 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ninebark.erasure.checksum.Sha256;
+import ninebark.storagenode.file.BadSectorException;
+import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Folders;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +54,11 @@ public final class PrivateFile {
         }
       }
     }
-    return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    try {
+      return new String(BadSectors.readAllBytes(file), StandardCharsets.UTF_8);
+    } catch (BadSectorException unreadable) {
+      throw new IOException(file + ": has a bad sector", unreadable);
+    }
   }
 
   /** Returns false if the file is another user's, or its file system has fixed modes. */
@@ -87,14 +93,20 @@ public final class PrivateFile {
       Folders.writePrivately(
           file.resolveSibling(file.getFileName() + ".damaged-" + digest), former.get());
     }
+    if (former.isEmpty() && BadSectors.isUnreadable(file)) {
+      // The drive may still read the sector some day.
+      Files.move(
+          file,
+          file.resolveSibling(file.getFileName() + ".damaged-" + randomKey().substring(0, 8)));
+    }
     Folders.writePrivately(file, text);
     LOG.error(
         "{}: was {}, and has been written again", file, former.isPresent() ? "damaged" : "lost");
   }
 
-  /** Returns the text of a file, which is created if missing. */
+  /** Returns the text of a file, which is created if it is missing or has a bad sector. */
   static String readOrCreate(Path file, Supplier<String> text) throws IOException {
-    if (Files.exists(file)) {
+    if (Files.exists(file) && !BadSectors.isUnreadable(file)) {
       return read(file).strip();
     }
     var created = text.get();

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.UserPrincipal;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -22,6 +23,8 @@ import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.replica.OldIndexCheck;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.BadSectorException;
+import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.PlatformFiles;
@@ -202,10 +205,19 @@ public record DataFolder(Path root, Channel lock, UUID cluster) implements AutoC
     var file = root.resolve(FORMAT_FILE);
     String text;
     try {
-      text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+      text = new String(BadSectors.readAllBytes(file), StandardCharsets.UTF_8);
     } catch (NoSuchFileException missing) {
       writeFormat(root, newCluster);
       return newCluster;
+    } catch (BadSectorException unreadable) {
+      var ofDisks = List.copyOf(LocalDisks.clusters(root));
+      if (ofDisks.size() != 1) {
+        throw new IOException(
+            file + ": has a bad sector, and no disk tells its cluster", unreadable);
+      }
+      LOG.error("{}: had a bad sector, and is written again from the disks", file);
+      writeFormat(root, ofDisks.getFirst());
+      return ofDisks.getFirst();
     }
     var match = FORMAT_TEXT.matcher(text);
     if (!match.matches()) {

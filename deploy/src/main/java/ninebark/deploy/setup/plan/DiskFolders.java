@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.MetricsToken;
+import ninebark.deploy.setup.credentials.PrivateFile;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.deploy.setup.credentials.SharedSecret;
 import ninebark.metadata.folder.IndexFolder;
@@ -27,6 +28,7 @@ import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PlatformFiles;
@@ -248,6 +250,7 @@ public final class DiskFolders {
 
   private static void restore(SharedSecret secret, Path file, Set<Path> disks) throws IOException {
     if (Files.exists(file)) {
+      restoreUnreadable(secret, file, disks);
       return;
     }
     var text = secret.find(disks);
@@ -261,6 +264,17 @@ public final class DiskFolders {
               + (secret.equals(CREDENTIALS)
                   ? ". You can also choose new keys, in the lines access-key=... and secret-key=..."
                   : ""));
+    }
+  }
+
+  /**
+   * Replaces a file with a bad sector. Without shares, the attempt to read it reports the fault.
+   */
+  private static void restoreUnreadable(SharedSecret secret, Path file, Set<Path> disks)
+      throws IOException {
+    var text = BadSectors.isUnreadable(file) ? secret.find(disks) : Optional.<String>empty();
+    if (text.isPresent()) {
+      PrivateFile.repair(file, text.get());
     }
   }
 

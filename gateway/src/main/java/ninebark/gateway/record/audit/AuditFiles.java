@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.record.audit.AuditFormat.Head;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.IoError;
 import ninebark.storagenode.file.LocalDigits;
 import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.PrivateFolder;
@@ -31,6 +32,9 @@ public final class AuditFiles implements AutoCloseable {
   private FileChannel file;
   private long end;
   private Head head;
+
+  /** True after an error of the device: a bad sector at the end would refuse each further line. */
+  private boolean isEndUnusable;
 
   private AuditFiles(Path folder, long keepBytes, FileChannel file, long end, Head head) {
     this.folder = folder;
@@ -179,7 +183,7 @@ public final class AuditFiles implements AutoCloseable {
       text.append(line).append('\n');
       next = next.after(line);
     }
-    if (end >= fileBytes) {
+    if (end >= fileBytes || isEndUnusable) {
       startFile();
     }
     var bytes = StandardCharsets.UTF_8.encode(text.toString());
@@ -190,6 +194,7 @@ public final class AuditFiles implements AutoCloseable {
       }
       file.force(false);
     } catch (IOException failure) {
+      isEndUnusable = end > 0 && IoError.of(failure) == IoError.DEVICE;
       discard(failure);
       throw failure;
     }
@@ -214,6 +219,7 @@ public final class AuditFiles implements AutoCloseable {
     file.close();
     file = next;
     end = 0;
+    isEndUnusable = false;
     var files = list(folder);
     long total = 0;
     for (int i = files.size() - 1; i >= 0; i--) {

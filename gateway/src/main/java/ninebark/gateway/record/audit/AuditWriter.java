@@ -22,6 +22,10 @@ import ninebark.gateway.record.audit.AuditFormat.Head;
 import ninebark.storagenode.FairShares;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.BadSectorException;
+import ninebark.storagenode.file.BadSectors;
+import ninebark.storagenode.file.IoError;
+import ninebark.storagenode.file.KeptFolders;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -101,9 +105,30 @@ public final class AuditWriter implements AuditLog, AutoCloseable {
   static AuditWriter start(
       Path folder, long keepBytes, MeterRegistry registry, Duration closeTimeout)
       throws IOException {
-    var log = new AuditWriter(AuditFiles.open(folder, keepBytes), registry, closeTimeout);
+    var log = new AuditWriter(open(folder, keepBytes), registry, closeTimeout);
     log.add(internal("ninebark:start"));
     return log;
+  }
+
+  /**
+   * A log whose last line is lost cannot be continued, because each line has the hash of the last.
+   */
+  private static AuditFiles open(Path folder, long keepBytes) throws IOException {
+    try {
+      return AuditFiles.open(folder, keepBytes);
+    } catch (IOException failure) {
+      try {
+        return IoError.confirm(
+            failure,
+            () -> BadSectors.probe(folder.getParent()),
+            () -> AuditFiles.open(folder, keepBytes));
+      } catch (BadSectorException unreadable) {
+        var kept = KeptFolders.keep(folder, KeptFolders.Kind.AUDIT_LOG);
+        LOG.error(
+            "the audit log ends in a bad sector: it is kept in {}, and a new one begins", kept);
+        return AuditFiles.open(folder, keepBytes);
+      }
+    }
   }
 
   private static AuditEvent internal(String action) {

@@ -260,7 +260,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
         SelfRepairingIndex.requireHealthyMajority(voters, server.id());
       }
       keepIfLost(voters);
-      if (index.isEmpty() && !IndexFolder.hasLog(path)) {
+      if (index.isEmpty() && (!IndexFolder.hasLog(path) || IndexFolder.hasLostVote(path))) {
         // It may have lost its hard state, too.
         standing = Optional.of(voters.standing(server.id()));
       }

@@ -249,10 +249,12 @@ public final class SelfRepairingIndex
   }
 
   private static RaftIndex openReplica(Opening opening) throws IOException {
-    if (opening.replicaMode instanceof ReplicaMode.JoiningVoter joining
-        && !IndexFolder.hasLog(opening.path)) {
-      var standing = awaitStanding(joining);
-      try (var folder = IndexFolder.open(opening.path, joining.self(), joining.groupId())) {
+    var mode = opening.replicaMode;
+    boolean isNew = mode instanceof ReplicaMode.JoiningVoter && !IndexFolder.hasLog(opening.path);
+    if (isNew
+        || (!(mode instanceof ReplicaMode.Standalone) && IndexFolder.hasLostVote(opening.path))) {
+      var standing = awaitStanding(mode, isNew ? "has no files" : "cannot read its vote");
+      try (var folder = IndexFolder.open(opening.path, mode.replicaId(), mode.groupId())) {
         ReplicaResync.join(folder, standing);
       }
     }
@@ -285,18 +287,18 @@ public final class SelfRepairingIndex
     return opening.open(true);
   }
 
-  private static IndexVoters.Standing awaitStanding(ReplicaMode.JoiningVoter joining)
+  private static IndexVoters.Standing awaitStanding(ReplicaMode mode, String reason)
       throws IOException {
     var deadline = Deadline.after(OTHERS_TIMEOUT);
-    try (var voters = voters(joining)) {
+    try (var voters = voters(mode)) {
       while (true) {
         try {
-          return voters.standing(joining.self());
+          return voters.standing(mode.replicaId());
         } catch (IOException failure) {
           if (deadline.left().isZero()) {
             throw new IOException(
-                "index replica %s: has no files, and joins only a running index. Start the other replicas first (%s)"
-                    .formatted(joining.self(), Failures.describe(failure)),
+                "index replica %s: %s, and joins only a running index. Start the other replicas first (%s)"
+                    .formatted(mode.replicaId(), reason, Failures.describe(failure)),
                 failure);
           }
         }
