@@ -147,7 +147,7 @@ record Responses(
   }
 
   void sendError(Exchange exchange, AccessRecord accessRecord, S3Exception error) {
-    accessRecord.errorCode = error.error().code();
+    accessRecord.setError(error.error());
     if (exchange.isResponded()) {
       // The response has started. Closing the connection is the only way to report the failure.
       accessRecord.status = 0;

@@ -104,8 +104,10 @@ record SlowOperationResponse(Responses responses, RequestFailures failures, Dura
     if (cause instanceof S3Exception refused) {
       error = refused;
     } else {
-      failures.record(accessRecord.status, Optional.of(cause));
       error = ErrorMapping.error(cause, accessRecord);
+      if (error.error().isFaultOfStore()) {
+        failures.record(accessRecord.status, Optional.of(cause));
+      }
     }
     // The status is 200, so logs show the failure only by this.
     accessRecord.errorCode = error.error().code();

@@ -284,7 +284,7 @@ record Website(
       pipeline.responses().sendError(exchange, accessRecord, error);
       return;
     }
-    accessRecord.errorCode = error.error().code();
+    accessRecord.setError(error.error());
     var headers = Headers.builder().add("content-type", HTML);
     for (var extra : error.headers()) {
       headers.add(extra.name(), extra.value());

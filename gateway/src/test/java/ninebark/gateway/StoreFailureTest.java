@@ -11,6 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import ninebark.metadata.Command;
 import ninebark.metadata.Garbage;
+import ninebark.metadata.IndexBusyException;
 import ninebark.metadata.Query;
 import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.UnwritableException;
@@ -158,6 +159,28 @@ class StoreFailureTest {
       }
     }
     assertThat(own.gateway.failures().recent().isEmpty()).isEqualTo(isDeleted);
+  }
+
+  @Test
+  void errors_that_a_client_can_bring_about_are_no_failures_of_the_store() throws IOException {
+    var own = TestStore.start();
+    try (own;
+        var client = own.sdk()) {
+      client.createBucket(request -> request.bucket("tenant"));
+      Runnable upload =
+          () ->
+              client.putObject(
+                  request -> request.bucket("tenant").key("k"),
+                  RequestBody.fromBytes(new byte[100_000]));
+
+      own.stripes.writeFailure = Optional.of(new IndexBusyException("its share is full"));
+      refused(503, "SlowDown", upload);
+      own.stripes.writeFailure = Optional.empty();
+      // So each upload seems to have taken longer than is allowed.
+      own.index.submit(new Command.RaiseGcWatermark(Long.MAX_VALUE));
+      refused(503, "ServiceUnavailable", upload);
+    }
+    assertThat(own.gateway.failures().recent()).isEmpty();
   }
 
   @Test

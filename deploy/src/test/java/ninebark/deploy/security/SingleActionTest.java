@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import ninebark.deploy.admin.status.FindingText;
 import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.TestStore;
 import ninebark.gateway.access.policy.MinioPolicy;
@@ -458,6 +459,22 @@ class SingleActionTest {
     }
     assertThat(printed(0, "explain", "request", id, "--json", "--admin", store.admin()))
         .contains("\\nforged\\u202e\\u009b");
+  }
+
+  @Test
+  void the_workers_that_tenants_can_make_late_are_known_by_their_real_names() throws Exception {
+    var names =
+        store
+            .pages()
+            .page("/metrics")
+            .body()
+            .lines()
+            .filter(line -> line.startsWith("ninebark_worker_late{"))
+            .map(line -> line.replaceAll(".*worker=\"([^\"]+)\".*", "$1"));
+
+    assertThat(names)
+        .filteredOn(name -> FindingText.ofLateWorker(name) == FindingText.WORKER_BEHIND_CLIENTS)
+        .hasSize(6);
   }
 
   @Test

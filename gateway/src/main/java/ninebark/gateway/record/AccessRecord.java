@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.Set;
 import ninebark.gateway.access.RateLimiter;
 import ninebark.gateway.access.principal.Principal;
+import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.request.RequestIds;
 import ninebark.gateway.protocol.request.RequestOrigin.Signature;
@@ -40,6 +41,10 @@ public final class AccessRecord {
   public final Set<RateLimiter.Allowance> allowances = new HashSet<>();
 
   public String errorCode = "";
+
+  /** True if the response is an error that a client can bring about on a healthy store. */
+  boolean isRefusal;
+
   public int status;
   public Headers responseHeaders = Headers.EMPTY;
 
@@ -61,5 +66,11 @@ public final class AccessRecord {
   /** Returns {@code /bucket/key}, as in error documents. */
   public String resource() {
     return "/" + bucket + (key.isEmpty() ? "" : "/" + key);
+  }
+
+  /** Notes the error with which the request ends. */
+  public void setError(S3Error error) {
+    errorCode = error.code();
+    isRefusal = !error.isFaultOfStore();
   }
 }

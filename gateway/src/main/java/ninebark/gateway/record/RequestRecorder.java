@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.Exchange;
-import ninebark.gateway.http.error.S3Error;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.trace.Trace;
@@ -139,9 +138,8 @@ public final class RequestRecorder {
       long nanos = System.nanoTime() - exchange.startedNanos();
       // "Not ready" is the right response to a health check during a start.
       boolean isHealthCheck = exchange.target().path().startsWith("/minio/health/");
-      // Any client can exceed its rate or its share of memory, which is no fault of the store.
-      boolean isThrottled = accessRecord.errorCode.equals(S3Error.SLOW_DOWN.code());
-      if (failure.isPresent() || !(isHealthCheck || isThrottled)) {
+      // A client must not be able to raise an alarm, for example by exceeding its rate.
+      if (!accessRecord.isRefusal && (failure.isPresent() || !isHealthCheck)) {
         failures.record(accessRecord.status, failure);
         // A failure with an exception was logged where it was caught.
         if (failure.isEmpty()

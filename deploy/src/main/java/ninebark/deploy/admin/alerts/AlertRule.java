@@ -116,7 +116,13 @@ enum AlertRule {
           PARTITION_REPLICA_OFFLINE,
           MACHINE_REMOVED ->
           CONSEQUENCE;
-      case REQUESTS_FAIL, REQUESTS_FAILED, WORKER_FAILS, WORKER_LATE, SCRUB_LATE, AUDIT_FAILS ->
+      case REQUESTS_FAIL,
+          REQUESTS_FAILED,
+          WORKER_FAILS,
+          WORKER_LATE,
+          WORKER_BEHIND_CLIENTS,
+          SCRUB_LATE,
+          AUDIT_FAILS ->
           SYMPTOM;
       case DISK_ERRORS_RISE, DISK_FAILING -> DECAY;
       case ONE_AZ, TWO_AZS, INDEX_IN_FEW_AZS, ALERTS_FAIL -> NONE;
@@ -137,8 +143,8 @@ enum AlertRule {
             case DISK_FAILING -> FindingText.DISK_ERRORS_RISE.name();
             case DISK_FULL -> FindingText.DISK_ALMOST_FULL.name();
             case CERTIFICATE_EXPIRED -> FindingText.CERTIFICATE_EXPIRES.name();
-            case SITE_LACKS_VERSIONS, SOURCE_SILENT, REPLICATION_FAILS ->
-                FindingText.SITE_NOT_VERIFIED.name();
+            // Open incidents of release 0.4.0 have this topic.
+            case SOURCE_SILENT -> FindingText.SITE_NOT_VERIFIED.name();
             default -> finding.kind();
           };
     };

@@ -3,6 +3,7 @@ package ninebark.deploy.admin.status;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import java.util.Locale;
+import java.util.Set;
 import ninebark.deploy.admin.status.Finding.Cause;
 import ninebark.deploy.admin.status.Finding.Level;
 import ninebark.storagenode.DiskFault;
@@ -457,8 +458,13 @@ public enum FindingText {
       "see the log for the reason, then run 'ninebark lifecycle reencode all'"),
   WORKER_LATE(
       Level.WARNING,
-      "the background worker '{re-encoding}' is late: its oldest due work has waited for {3 d}",
+      "the background worker '{repair}' is late: its oldest due work has waited for {3 d}",
       "it catches up by itself if the drives allow; if the time keeps growing, see the log, reduce the load, or add drives"),
+  WORKER_BEHIND_CLIENTS(
+      Level.WARNING,
+      Cause.TENANT,
+      "the background worker '{re-encoding}' is late: its oldest due work has waited for {3 d}",
+      "it catches up by itself if clients add less work; if the time keeps growing, see the log, limit the rate of the busiest account, or add drives"),
   WORKER_FAILS(
       Level.WARNING,
       "the background worker '{garbage collection}' has failed for {20 min}: {internal error}{}",
@@ -481,6 +487,7 @@ public enum FindingText {
           + " notifications are then sent automatically"),
   REPLICATION_FAILS(
       Level.WARNING,
+      Cause.TENANT,
       "changes of {bucket photos} have not been replicated to"
           + " {arn:minio:replication::other-9000:photos} for {5 min}: {connection refused}{}",
       "repair the connection or the target; the waiting changes are then replicated automatically"),
@@ -514,12 +521,14 @@ public enum FindingText {
       "no action is needed; 'ninebark backup list' shows the restore points"),
   SITE_LACKS_VERSIONS(
       Level.WARNING,
+      Cause.TENANT,
       "replication {to other-9000}: {3 versions are} missing at the target; {the sites were last"
           + " verified equal 2 h ago}",
       "run 'ninebark replicate missing' to see why; once you have removed the cause, these"
           + " versions are retried automatically"),
   SITE_NOT_VERIFIED(
       Level.WARNING,
+      Cause.TENANT,
       "replication {to other-9000}: the target may lack versions; {whether the sites are equal is"
           + " not verified yet}",
       "wait until both sites are compared; 'ninebark replicate status' at the source shows each"
@@ -557,6 +566,16 @@ public enum FindingText {
 
   private static final Pattern HOLE = Pattern.compile("\\{([^}]*)}");
 
+  /** The workers that have as much work as clients give them, by their writes and their rules. */
+  private static final Set<String> WORKERS_FOR_CLIENTS =
+      Set.of(
+          "garbage collection",
+          "lifecycle",
+          "notifications",
+          "pack compaction",
+          "re-encoding",
+          "replication");
+
   private final Level level;
   private final Cause cause;
   private final String what;
@@ -571,6 +590,11 @@ public enum FindingText {
     this.level = level;
     this.what = what;
     this.remedy = remedy;
+  }
+
+  /** Returns the text for a worker that is late. */
+  public static FindingText ofLateWorker(String name) {
+    return WORKERS_FOR_CLIENTS.contains(name) ? WORKER_BEHIND_CLIENTS : WORKER_LATE;
   }
 
   Cause cause() {

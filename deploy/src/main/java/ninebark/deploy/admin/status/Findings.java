@@ -847,7 +847,7 @@ final class Findings {
         .forEach(
             (name, status) -> {
               if (status.backlog().isLate()) {
-                report(FindingText.WORKER_LATE, name, Amounts.span(status.backlog().age()));
+                report(FindingText.ofLateWorker(name), name, Amounts.span(status.backlog().age()));
               }
             });
   }

@@ -127,7 +127,12 @@ class AlertModelTest {
             number -> FindingText.DELIVERY_REFUSED.with("the log of b" + number + " is lost", ""),
             number ->
                 FindingText.NOTIFICATIONS_FAIL.with("bucket b" + number, "x", "5 min", "y", ""),
-            number -> FindingText.PARTITION_BUSY.with(number, "has too much load"));
+            number -> FindingText.PARTITION_BUSY.with(number, "has too much load"),
+            number ->
+                FindingText.REPLICATION_FAILS.with("bucket b" + number, "x", "5 min", "y", ""),
+            number -> FindingText.SITE_LACKS_VERSIONS.with("to s" + number, "1 version is", ""),
+            number -> FindingText.SITE_NOT_VERIFIED.with("to s" + number, ""),
+            _ -> FindingText.ofLateWorker("lifecycle").with("lifecycle", "3 d"));
 
     // For eight hours, a new problem lasts just long enough for an alert, and then for an
     // all-clear.

@@ -708,6 +708,10 @@ class StatusEvaluationTest {
     assertThat(evaluated().headline())
         .startsWith("WARNING: the background worker 're-encoding' is late")
         .contains("24 d");
+    assertThat(evaluated().hasOnlyTenantWarnings()).isTrue();
+    trouble = only(all -> all.workers.put("repair", waitingFor(Duration.ofDays(24))));
+    assertThat(evaluated().headline()).contains("'repair' is late");
+    assertThat(evaluated().hasOnlyTenantWarnings()).isFalse();
   }
 
   private static Worker.Status waitingFor(Duration age) {

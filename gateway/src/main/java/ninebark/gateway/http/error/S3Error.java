@@ -190,6 +190,11 @@ public enum S3Error {
       501,
       "A header or query parameter you provided implies functionality that is not implemented"),
   SERVICE_UNAVAILABLE(503, "The service cannot take this request now. Please try again."),
+  /**
+   * The same error for clients, if they can bring it about on a healthy store, for example by a
+   * very slow upload or by changing an object while it is copied.
+   */
+  UNFINISHED(503, "ServiceUnavailable", "The request could not be finished. Please try again."),
   SLOW_DOWN(503, "Please reduce your request rate."),
   INSUFFICIENT_STORAGE(
       507, "The store has no space left for this write. Reads and deletes still work.");
@@ -218,6 +223,11 @@ public enum S3Error {
   /** Returns the error code that clients evaluate. */
   public String code() {
     return code;
+  }
+
+  /** Returns true if this error shows a fault of the store, which no client can have caused. */
+  public boolean isFaultOfStore() {
+    return this == INTERNAL_ERROR || this == SERVICE_UNAVAILABLE || this == INSUFFICIENT_STORAGE;
   }
 
   /** Returns this error with S3's own message. */

@@ -299,7 +299,7 @@ public record BodyWriter(Backend backend) {
    * that its placement group is closed.
    */
   public static S3Exception committedTooLate() {
-    return S3Error.SERVICE_UNAVAILABLE.because(
+    return S3Error.UNFINISHED.because(
         "The request was not committed, because it exceeded the maximum age or the store changed"
             + " its erasure codes meanwhile. Please try again.");
   }

@@ -111,7 +111,7 @@ record ForceDelete(Backend backend) {
         return found;
       }
       if (System.nanoTime() - start > MAX_DURATION.toNanos()) {
-        throw S3Error.SERVICE_UNAVAILABLE.because(
+        throw S3Error.UNFINISHED.because(
             "Not everything is deleted yet. Please retry the request.");
       }
       after = page.resumeAfter();

@@ -345,7 +345,7 @@ record ObjectAnnotations(Backend backend) {
   }
 
   private static S3Exception sourceChanged() {
-    return S3Error.SERVICE_UNAVAILABLE.because(
+    return S3Error.UNFINISHED.because(
         "The source or the copy changed while annotations were being copied. Please try again.");
   }
 }

@@ -66,7 +66,7 @@ record RestoreObject(Backend backend) implements Operation {
         return response.get();
       }
     }
-    throw S3Error.SERVICE_UNAVAILABLE.because(
+    throw S3Error.UNFINISHED.because(
         "The storage class of the object changed repeatedly. Please try again.");
   }
 

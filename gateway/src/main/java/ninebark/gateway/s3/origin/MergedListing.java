@@ -59,7 +59,7 @@ record MergedListing(
   /** Returns the start of the next page, unless the origin repeats itself or the time is over. */
   private String advance(String after, String next) {
     if (compare(next, after) <= 0 || System.nanoTime() - startNanos > MAX_DURATION.toNanos()) {
-      throw S3Error.SERVICE_UNAVAILABLE.because(
+      throw S3Error.UNFINISHED.because(
           "The old store takes too long to list its objects. Please try again.");
     }
     return next;

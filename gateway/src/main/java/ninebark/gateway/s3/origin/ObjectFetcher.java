@@ -115,7 +115,7 @@ public final class ObjectFetcher implements AutoCloseable {
     try {
       var _ = start(new Name(bucket, key), () -> {}).get(WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException large) {
-      throw S3Error.SERVICE_UNAVAILABLE.because(
+      throw S3Error.UNFINISHED.because(
           "The object is being copied from the old store. Please try again.");
     } catch (ExecutionException failed) {
       switch (failed.getCause()) {

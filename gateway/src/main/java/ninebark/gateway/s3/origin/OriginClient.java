@@ -436,7 +436,9 @@ final class OriginClient {
   private void admit() throws IOException {
     try {
       if (!free.tryAcquire(ADMISSION_MILLIS, TimeUnit.MILLISECONDS)) {
-        throw unavailable("%d requests have not ended".formatted(MAX_REQUESTS));
+        // Clients can ask for more at once than the old store is allowed to get.
+        throw S3Error.UNFINISHED.because(
+            unavailable("%d requests have not ended".formatted(MAX_REQUESTS)).message());
       }
     } catch (InterruptedException stopping) {
       throw Interruptibly.failure("the server is stopping");

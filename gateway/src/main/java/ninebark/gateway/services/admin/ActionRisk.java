@@ -37,7 +37,7 @@ public record ActionRisk(String action, Reach reach, String worst) {
           new ActionRisk(
               "ninebark:GetStatus",
               Reach.NAMES,
-              "Reads the state of the store, with the names and sizes of all buckets and KMS keys, and the names of objects that are lost."),
+              "Reads the state of the store, with the names and sizes of all buckets and KMS keys, and the names of objects that are lost. Tests the drives, and so wakes those that sleep."),
           new ActionRisk(
               "ninebark:InspectObjects",
               Reach.NAMES,
@@ -77,7 +77,7 @@ public record ActionRisk(String action, Reach reach, String worst) {
           new ActionRisk(
               "ninebark:ManageDisks",
               Reach.NO_DATA,
-              "Drains, fails and removes disks and machines, which can destroy the data of all accounts. Weakens the codes, and finishes an upgrade, so that the earlier release cannot return."),
+              "Drains, fails and removes disks and machines, which can destroy the data of all accounts. Clears the error counts of a failing drive, weakens the codes, and finishes an upgrade, so that the earlier release cannot return."),
           new ActionRisk(
               "ninebark:ManageBackgroundWork",
               Reach.NO_DATA,
