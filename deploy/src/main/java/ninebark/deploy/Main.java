@@ -29,6 +29,7 @@ import ninebark.deploy.process.Version;
 import ninebark.deploy.setup.minio.McDocuments;
 import ninebark.deploy.setup.text.Terminal;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.SystemMessages;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Column;
@@ -110,6 +111,10 @@ public final class Main implements Runnable {
       System.exit(McDocuments.run(List.of(arguments).subList(1, arguments.length)));
     }
     boolean isServer = arguments.length > 0 && arguments[0].equals("server");
+    // Other commands only print their errors, and need not pay for linking a native function.
+    if (isServer || (arguments.length > 0 && arguments[0].equals("recover"))) {
+      SystemMessages.useEnglish();
+    }
     CarrierThreads.watch(isServer ? Optional.of(StallWatchdog.ofProcess()) : Optional.empty());
     System.exit(run(arguments));
   }

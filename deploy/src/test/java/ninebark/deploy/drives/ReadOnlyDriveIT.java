@@ -165,11 +165,11 @@ class ReadOnlyDriveIT {
             folder.resolve("ninebark.yaml"),
             "scrub: {start-delay: 1 s}\ndurability: {parity: {STANDARD: 2}}\ndisks: "
                 + drives.toList());
+    // The host speaks German, because the server recognizes errors by the messages of the system.
+    var host = new ArrayList<>(Mounts.entering(machine.pid()));
+    host.addAll(List.of("env", "LC_ALL=C.UTF-8", "LANGUAGE=de"));
     return StoreProcess.start(
-        data(),
-        StoreProcess.Options.PLAIN
-            .within(Mounts.entering(machine.pid()))
-            .with("--config", config.toString()));
+        data(), StoreProcess.Options.PLAIN.within(host).with("--config", config.toString()));
   }
 
   private void run(String script) {
