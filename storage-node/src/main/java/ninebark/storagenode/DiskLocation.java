@@ -51,6 +51,14 @@ public record DiskLocation(
         : (isLocal ? "" : node + ":") + drive.folder();
   }
 
+  /**
+   * Returns the lineage, which is the first half of an incarnation. It changes when a disk is
+   * emptied or replaced, but not when the disk has only lost some shards to damage.
+   */
+  public static long lineageOf(UUID incarnation) {
+    return incarnation.getMostSignificantBits();
+  }
+
   /** Returns true if the disk has the device class {@link #RETIRING}. */
   public boolean isRetiring() {
     return deviceClass.filter(RETIRING::equals).isPresent();

@@ -153,8 +153,9 @@ final class Witnesses {
     return new Witness(id(disk), device(tree, disk), disk.drive().folder());
   }
 
+  /** A disk that has lost shards to a bad sector still has its set, and so keeps its vote. */
   private static String id(DiskLocation disk) {
-    return disk.disk() + "/" + disk.incarnation();
+    return disk.disk() + "/" + Long.toHexString(DiskLocation.lineageOf(disk.incarnation()));
   }
 
   /** Returns the witnesses for a set. A folder inside another one on its drive has no vote. */

@@ -74,6 +74,8 @@ class IndexMirrorsTest {
 
   private volatile boolean isEnclosureOff;
 
+  private volatile UUID incarnation = DiskLocation.UNKNOWN_INCARNATION;
+
   @AfterEach
   void closeMemory() {
     memory.close();
@@ -87,6 +89,7 @@ class IndexMirrorsTest {
       if (Files.exists(disk)) {
         found.add(
             new DiskLocation(new DiskId(new UUID(0, i)), "node", "node", "az", 1)
+                .withIncarnation(incarnation)
                 .withDrive(
                     sharing.contains("d" + i)
                         ? Drives.of(disk)
@@ -357,6 +360,27 @@ class IndexMirrorsTest {
       writer.join();
       put(running, bucket, "after");
       assertThat(running.mirrors.awaitedDrives()).isEmpty();
+    }
+  }
+
+  @Test
+  void a_disk_keeps_its_vote_after_it_has_lost_shards_but_not_after_a_replacement()
+      throws Exception {
+    insert("d1", "d2", "d3");
+    incarnation = new UUID(1, 1);
+    Bucket bucket;
+    try (var running = start()) {
+      running.awaitMirrors(2);
+      bucket = bucket(running);
+      put(running, bucket, "before");
+    }
+    incarnation = new UUID(2, 1);
+    assertThatThrownBy(this::start).isInstanceOf(MissingDrivesException.class);
+
+    incarnation = new UUID(1, 2);
+    try (var running = start()) {
+      put(running, bucket, "after");
+      assertThat(has(running, bucket, "before")).isTrue();
     }
   }
 

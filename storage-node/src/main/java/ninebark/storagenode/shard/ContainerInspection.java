@@ -94,11 +94,10 @@ record ContainerInspection(
       var badPages = file.unreadablePages();
       var live = gaps.isEmpty() && badPages.isEmpty() ? List.<Gap>of() : liveRecords(number);
       // Those in a page of a live shard stay, because a later attempt might still read them.
-      var rewritten =
+      var unused =
           badPages.stream().filter(page -> page < end && !overlaps(live, pageAt(page))).toList();
-      if (!rewritten.isEmpty()) {
-        writer.run(() -> log.rewritePages(number, rewritten));
-      }
+      var rewritten =
+          unused.isEmpty() ? unused : writer.call(() -> log.rewritePages(number, unused, end));
       var stillBad =
           badPages.stream()
               .filter(page -> !rewritten.contains(page))

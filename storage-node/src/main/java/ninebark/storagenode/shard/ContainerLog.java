@@ -185,8 +185,16 @@ final class ContainerLog {
    * Overwrites unreadable pages that hold nothing needed with zeros, which makes the drive replace
    * their sectors. No shorter write would succeed, because Linux would have to read the rest of the
    * page. Writer only.
+   *
+   * @param judgedEnd the end of the container when the caller found these pages to be unused
+   * @return the pages that were overwritten, which excludes one that has got a record since
    */
-  void rewritePages(int number, List<Long> pages) throws IOException {
+  List<Long> rewritePages(int number, List<Long> unused, long judgedEnd) throws IOException {
+    boolean hasGrown = containers.endOffset(number) != judgedEnd;
+    var pages =
+        unused.stream()
+            .filter(page -> !hasGrown || page + DiskFile.PAGE_BYTES <= judgedEnd)
+            .toList();
     flushIndexUpTo(new LogPosition(number, containers.endOffset(number)));
     // The last page of the open container also belongs to its next record.
     rollIfOpen(number);
@@ -200,6 +208,7 @@ final class ContainerLog {
       file.truncate(length);
       file.force();
     }
+    return pages;
   }
 
   ContainerFormat.HeaderCheck checkHeader(int number, ByteBuffer header) throws IOException {

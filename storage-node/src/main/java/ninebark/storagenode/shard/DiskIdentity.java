@@ -2,6 +2,7 @@ package ninebark.storagenode.shard;
 
 import java.util.UUID;
 import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
 
 /**
  * The identity of a disk, written to its folder when its store is created. A disk that was
@@ -9,8 +10,18 @@ import ninebark.storagenode.DiskId;
  * verifies what it holds.
  */
 public record DiskIdentity(UUID cluster, DiskId disk, String node, String az, UUID incarnation) {
-  /** Returns the identity of the same disk after it has lost some or all of its shards. */
-  DiskIdentity afterLoss() {
+  /** Returns the identity of the same disk after it has lost all of its shards. */
+  DiskIdentity emptied() {
     return new DiskIdentity(cluster, disk, node, az, UUID.randomUUID());
+  }
+
+  /**
+   * Returns the identity after damage has cost some shards. The drive and its other files are still
+   * the same, so the disk keeps its {@linkplain DiskLocation#lineageOf lineage}.
+   */
+  DiskIdentity afterPartialLoss() {
+    var next =
+        new UUID(DiskLocation.lineageOf(incarnation), UUID.randomUUID().getLeastSignificantBits());
+    return new DiskIdentity(cluster, disk, node, az, next);
   }
 }

@@ -444,9 +444,12 @@ final class DiskReader {
     }
   }
 
+  /** Shards that begin in the same page count once, because one sector may hold a dozen. */
   private void count(Kind kind, ShardLocation location) {
     metrics.damaged.increment();
-    device.errors().noteDamage(kind, location.position());
+    var start = location.position();
+    var page = new LogPosition(start.container(), SalvagedFile.pageOf(start.offset()));
+    device.errors().noteDamage(kind, page);
   }
 
   private void rememberBad(ShardLocation location) {

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.record.RecordCodec;
@@ -69,13 +70,14 @@ final class ErrorCounter {
    * Continues with the stored counts. They are not worth a failed start, so an unreadable file
    * loses them.
    *
-   * @param incarnation that of the drive that is present; another one shows that it was exchanged
+   * @param incarnation that of the drive that is present; another lineage shows an exchange
    */
   static ErrorCounter load(Path file, Optional<UUID> incarnation, InstantSource clock) {
     var counter = new ErrorCounter(Optional.of(file), clock);
     try {
       counter.saved = CODEC.decode(Base64.getDecoder().decode(Files.readString(file).strip()));
-      if (incarnation.stream().allMatch(counter.saved.incarnation::equals)) {
+      long lineage = DiskLocation.lineageOf(counter.saved.incarnation);
+      if (incarnation.stream().allMatch(now -> DiskLocation.lineageOf(now) == lineage)) {
         counter.history = counter.saved.history;
       }
     } catch (NoSuchFileException _) {

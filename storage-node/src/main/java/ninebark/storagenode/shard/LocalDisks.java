@@ -590,7 +590,7 @@ public final class LocalDisks implements Disks {
     var files = new RealDiskFiles(folder);
     if (!files.exists(ContainerFormat.FOLDER)) {
       LOG.error("{}: the containers are missing; the disk begins empty", folder);
-      IdentityFormat.write(files, identity.afterLoss());
+      IdentityFormat.write(files, identity.emptied());
       RocksShardIndex.erase(index);
     }
     // A device may also be mounted outside the data folder.

@@ -223,7 +223,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
    */
   private void renewIncarnation() throws IOException {
     if (!hasLostShards) {
-      var next = identity.afterLoss();
+      var next = identity.afterPartialLoss();
       if (!files.isLockedReadOnly()) {
         IdentityFormat.write(files, next);
         device.noteNewIdentity();
@@ -496,15 +496,23 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     return device.hasUnexplainedError();
   }
 
-  /** Verifies the shard index if an operation has met signs of damage. */
+  /**
+   * Verifies the shard index if an operation has met signs of damage. That waits until the index
+   * can be rebuilt, because each failed lookup would otherwise have all of it read again.
+   */
   void verifyIndexIfSuspect() {
-    if (index.isSuspect() && !isIndexDamaged) {
+    if (index.isSuspect() && !isIndexDamaged && mayRebuildIndex()) {
       try {
         var _ = verifyIndex();
       } catch (IOException unknown) {
         LOG.debug("{}: the shard index cannot be verified now", files.description(), unknown);
       }
     }
+  }
+
+  /** On a read-only file system, a damaged index stays in use, because most of it is readable. */
+  private boolean mayRebuildIndex() {
+    return !files.isLockedReadOnly() && fileSystemFault.isEmpty();
   }
 
   /** Returns true if the next opening rebuilds the shard index. */
@@ -602,8 +610,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
         files.description(),
         damage.get());
     index.markDamaged();
-    // On a read-only file system, it cannot be rebuilt, and most of it is still readable.
-    isIndexDamaged = !files.isLockedReadOnly() && fileSystemFault.isEmpty();
+    isIndexDamaged = mayRebuildIndex();
     metrics.damaged.increment();
     boolean isUnreadable = damage.get() instanceof BadSectorException;
     device

@@ -246,6 +246,11 @@ public final class SimulatedFiles implements DiskFiles {
     }
   }
 
+  /** Makes all pages readable again, as a drive does that succeeds with a later attempt. */
+  public synchronized void recoverSectors() {
+    names.values().forEach(inode -> inode.badPages.clear());
+  }
+
   /** Returns the number of unreadable pages in all files. */
   public synchronized int badSectorCount() {
     return names.values().stream().mapToInt(inode -> inode.badPages.cardinality()).sum();

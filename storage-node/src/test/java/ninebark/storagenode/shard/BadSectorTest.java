@@ -2,6 +2,7 @@ package ninebark.storagenode.shard;
 
 import static ninebark.storagenode.file.DiskFile.PAGE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import ninebark.storagenode.DiskFault;
+import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardMissingException;
@@ -122,6 +124,8 @@ class BadSectorTest {
         assertThat(disk.store.incarnation())
             .as("%s: the disk must admit that it has forgotten shard %d", name, number)
             .isNotEqualTo(incarnation);
+        assertThat(DiskLocation.lineageOf(disk.store.incarnation()))
+            .isEqualTo(DiskLocation.lineageOf(incarnation));
         lost.add(number);
       }
     }
@@ -210,6 +214,59 @@ class BadSectorTest {
     assertThat(inspectAll(disk)).isPositive();
 
     assertThat(disk.files.content(FIRST)).isEqualTo(before);
+    disk.store.close();
+  }
+
+  @Test
+  void a_page_that_gets_a_shard_during_the_inspection_is_not_overwritten() throws IOException {
+    var disk = new SimulatedDisk(6);
+    disk.put(1, 1000);
+    disk.store.erase(List.of(SimulatedDisk.key(1)));
+    disk.files.breakSector(FIRST, 0);
+    disk.index.afterListing =
+        () -> {
+          disk.files.recoverSectors();
+          assertThatCode(() -> disk.put(2, length(2))).doesNotThrowAnyException();
+        };
+
+    assertThat(inspectAll(disk)).isPositive();
+
+    assertIntact(disk, 2);
+    disk.store.close();
+  }
+
+  @Test
+  void a_bad_sector_counts_once_however_many_shards_it_holds() throws IOException {
+    var disk = new SimulatedDisk(7);
+    for (int number = 1; number <= 8; number++) {
+      disk.put(number, 100);
+    }
+    disk.files.breakSector(FIRST, 0);
+
+    for (int number = 1; number <= 8; number++) {
+      int damaged = number;
+      assertThatThrownBy(() -> disk.get(damaged, 0, 100)).isInstanceOf(ShardDamagedException.class);
+    }
+    assertThat(inspectAll(disk)).isPositive();
+
+    assertThat(disk.errors.summary().readCount()).isEqualTo(1);
+    disk.store.close();
+  }
+
+  @Test
+  void a_suspect_index_is_verified_only_when_it_can_be_rebuilt() throws IOException {
+    var disk = new SimulatedDisk(8);
+    disk.files.makeReadOnly(true);
+    disk.reclaim();
+    disk.index.isDamaged = true;
+
+    disk.store.verifyIndexIfSuspect();
+    assertThat(disk.store.status().damageCount()).isZero();
+
+    disk.files.makeReadOnly(false);
+    disk.reclaim();
+    disk.store.verifyIndexIfSuspect();
+    assertThat(disk.store.needsReopening()).isTrue();
     disk.store.close();
   }
 

@@ -17,6 +17,13 @@ final class SimulatedIndex implements ShardIndex {
   private final TreeMap<ShardKey, ShardLocation> shards = new TreeMap<>();
   private final Map<Integer, ContainerStats> containers = new TreeMap<>();
   volatile boolean isMarkedDamaged;
+
+  /** Makes the index report damage. */
+  volatile boolean isDamaged;
+
+  /** Runs when the rows of a listing have been read. */
+  volatile Runnable afterListing = () -> {};
+
   private LogPosition indexedUpTo = LogPosition.START;
   private final List<Change> sinceFlush = new ArrayList<>();
   private Optional<SimulatedIndex> flushed = Optional.empty();
@@ -64,7 +71,13 @@ final class SimulatedIndex implements ShardIndex {
   }
 
   @Override
-  public synchronized List<ShardLocation.Entry> list(Optional<ShardKey> after, int limit) {
+  public List<ShardLocation.Entry> list(Optional<ShardKey> after, int limit) {
+    var page = rows(after, limit);
+    afterListing.run();
+    return page;
+  }
+
+  private synchronized List<ShardLocation.Entry> rows(Optional<ShardKey> after, int limit) {
     var tail = after.map(key -> shards.tailMap(key, false)).orElse(shards);
     return tail.entrySet().stream()
         .limit(limit)
@@ -111,7 +124,12 @@ final class SimulatedIndex implements ShardIndex {
 
   @Override
   public Optional<IOException> findDamage(IoError.Probe probe) {
-    return Optional.empty();
+    return isDamaged ? Optional.of(new IOException("wrong checksum")) : Optional.empty();
+  }
+
+  @Override
+  public boolean isSuspect() {
+    return isDamaged;
   }
 
   @Override
