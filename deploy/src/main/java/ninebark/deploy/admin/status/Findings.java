@@ -328,17 +328,18 @@ final class Findings {
       case QUIET -> report(FindingText.DISK_HAD_ERRORS, name(place), counts, disk);
       case RISING -> report(FindingText.DISK_ERRORS_RISE, name(place), counts, disk, disk);
       case FAILING ->
-          report(FindingText.DISK_FAILING, name(place), counts, fate(place.disk()), disk, disk);
+          report(FindingText.DISK_FAILING, name(place), counts, fate(place), disk, disk);
     }
   }
 
-  private String fate(DiskId failing) {
-    if (!snapshot.map().draining().contains(failing)) {
+  private String fate(DiskLocation failing) {
+    if (!snapshot.map().draining().contains(failing.disk())) {
       return "it stays in use until it is replaced";
     }
-    return snapshot.map().groupsUsing(failing).isEmpty()
-        ? "its data has moved to other disks"
-        : "its data is moving to other disks";
+    return "its data %s to other disks, and even with a new drive it stays unused until you run 'ninebark disk cancel %s'"
+        .formatted(
+            snapshot.map().groupsUsing(failing.disk()).isEmpty() ? "has moved" : "is moving",
+            selector(failing));
   }
 
   /** Returns the number of disks that may still fail, for the only warning of a single server. */

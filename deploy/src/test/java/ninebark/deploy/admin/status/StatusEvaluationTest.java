@@ -43,6 +43,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
@@ -164,6 +165,7 @@ class StatusEvaluationTest {
   }
 
   private final Set<DiskId> lost = new HashSet<>();
+  private final Set<DiskId> draining = new HashSet<>();
   private final Map<Integer, DiskId> handoffDisks = new HashMap<>();
 
   private StatusEvaluation evaluated() {
@@ -177,7 +179,7 @@ class StatusEvaluationTest {
             .withHandoffDisks(handoffDisks);
     var map =
         new ClusterMap(new UUID(1, 1), 0, places, List.of(group))
-            .next(places, List.of(group), Set.of(), false, lost);
+            .next(places, List.of(group), draining, false, lost);
     var work =
         new StatusSnapshot.Work(
             new Repairer.Status(repair, 0, Optional.empty(), 0, 0, false, 0, 0, 0),
@@ -244,6 +246,23 @@ class StatusEvaluationTest {
       assertThat(next.kinds()).isNotSameAs(evaluation.kinds());
       evaluation = next;
     }
+  }
+
+  @Test
+  void the_owner_of_a_failing_disk_learns_that_its_drain_outlasts_the_drive() {
+    var id = places.getFirst().disk();
+    var errors = new DriveErrors(20, 0, 0, 0, DriveErrors.Trend.FAILING);
+    var status = disks.get(id).status().withDrive(Optional.of(errors), Optional.empty());
+    disks.put(
+        id,
+        new StatusSnapshot.Disk(status, DeviceClass.FLASH, DiskLocation.UNKNOWN_INCARNATION, true));
+    assertThat(evaluated().findings().toString())
+        .contains("20 read errors")
+        .doesNotContain("disk cancel");
+
+    draining.add(id);
+
+    assertThat(evaluated().findings().toString()).contains("'ninebark disk cancel ");
   }
 
   @Test
