@@ -1,5 +1,8 @@
 /**
- * Arithmetic of erasure codes: the field GF(2^8), matrices over it, and the generator matrices.
- * Independent of shards and memory. Start at {@link ninebark.erasure.gf.GaloisField}.
+ * The algebra of Reed-Solomon codes. Start at {@link ninebark.erasure.gf.GaloisField}, which
+ * defines how bytes are multiplied in GF(2^8). {@code GeneratorMatrix} builds the matrix that
+ * encodes a stripe, and {@code Matrix} inverts the rows of the surviving shards to decode it. This
+ * package prepares the coefficients, and {@code erasure.kernel} applies them to the bytes of
+ * shards.
  */
 package ninebark.erasure.gf;
