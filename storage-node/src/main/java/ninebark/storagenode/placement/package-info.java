@@ -1,23 +1,21 @@
 /**
- * Placement of stripes: groups of disks, the failures they tolerate, and changes of both. Pure:
- * takes topology and scheme, returns groups. The schemes are chosen in {@code planner}, beside this
- * package.
+ * Decides which disks hold the shards of a stripe, and how that changes when disks fail, join or
+ * leave. The code is pure: it takes a cluster map and returns a decision or the next map. The
+ * workers in {@code scrubber} move the bytes, and {@code planner} chooses the erasure codes.
  *
- * <p>Start at {@link ninebark.storagenode.placement.Placement}.
+ * <p>Stripes are not placed one by one. Start at {@link ninebark.storagenode.placement.Placement},
+ * which creates a limited number of placement groups, each spread as widely as possible over AZs,
+ * machines and drives. For each new stripe, {@code GroupChoice} picks a group, and {@code
+ * WriteSafety} decides whether enough of its shards are stored to acknowledge it.
  *
- * <ul>
- *   <li>{@code GroupBuilder} spreads a new group over AZs, machines and drives, {@code GroupSpread}
- *       ranks such spreads, and {@code Placement} has the number of groups per disk. {@code
- *       GroupChoice} chooses among the groups that suit a write.
- *   <li>{@code WriteSafety} decides how many shards a write needs before it is acknowledged.
- *   <li>{@code HandoffDisks} stand in for offline disks, and {@code FailedDisks} replaces those
- *       that stay away for longer than the grace time, which {@code RepairConfig} in {@code
- *       scrubber.repair} sets and {@code FailedDisks} shortens for a broken disk. {@code
- *       Replacements} chooses the new disk.
- *   <li>{@code MovePlanner} and {@code StripeBalancing} choose what moves when disks are added,
- *       drained or unevenly full. {@code DiskLoads} orders the targets, and {@code DiskRoom} has
- *       their reserve.
- *   <li>{@code ClusterMapChange} refuses a cluster map that would survive less.
- * </ul>
+ * <p>When a disk goes offline, {@code HandoffDisks} lets another disk take its new shards. If it
+ * stays away, {@code FailedDisks} gives its positions in the groups to other disks, where repair
+ * reconstructs the shards. {@code ShardVerification} records that those positions do not count as
+ * redundancy until they have been verified. Growing, draining and rebalancing are all planned by
+ * {@code Relocation}, which moves one position of a group at a time.
+ *
+ * <p>Whatever has planned a new map, {@code ClusterMapChange} checks it before it is published, and
+ * refuses a move after which a group would survive fewer failures than it does now. {@code
+ * MoveRule} has the exception for a store that shrinks on purpose.
  */
 package ninebark.storagenode.placement;

@@ -1,26 +1,22 @@
 /**
- * Stripes across many disks: writes, reads and degraded reads, which reconstruct missing, damaged
- * or slow shards.
+ * Writes and reads the data of objects as erasure-coded stripes across many disks. It sees each
+ * disk only as a {@code ShardDisk}, so the same code serves a single server and a cluster. Start at
+ * {@link ninebark.storagenode.stripe.StripeStore}, which owns the memory and the other state that
+ * all transfers share.
  *
- * <p>Knows disks only as {@link ninebark.storagenode.ShardDisk}. Start at {@link
- * ninebark.storagenode.stripe.StripeStore}.
+ * <p>For an upload, {@code ExtentWriter} cuts the body into stripes, or fills an {@code UploadPack}
+ * if the body is large. {@code StripeWrite} compresses, encrypts and encodes each of them, and
+ * appends the shards in parallel to the group that {@code StripePlacement} has chosen. If a disk
+ * fails or lags, it can write the stripe again to another group. Background work uses {@code
+ * PackStore} to copy existing extents into packs.
  *
- * <ul>
- *   <li>Writing: {@code ExtentWriter} cuts an object into stripes, or fills an {@code UploadPack}
- *       if it is large. {@code UploadPackPlan} chooses the size of that pack. {@code
- *       StripePlacement} finds the best placement groups, among which {@code GroupChoice} in {@code
- *       placement} chooses. {@code StripeShape} sets the number of data shards, {@code
- *       StripeBatcher} the wait for a batch, and {@code StripeWrite} compresses ({@code
- *       Compressor}), encrypts, encodes and retries.
- *   <li>Reading: {@code ExtentReader} prefetches, {@code RangeFetch} reconstructs a slow shard
- *       after the wait that {@code DiskHealth} sets, and {@code StripeCache} caches downloads.
- *   <li>Load: {@code DiskHealth} and {@code Outliers} decide which slow drives and machines a
- *       gateway avoids. {@code Congestion} decides when the whole store is overloaded, and {@code
- *       StripeStore} after which wait uploads are then refused with SlowDown. {@code StripeConfig}
- *       limits the memory.
- * </ul>
+ * <p>For a download, {@code ExtentReader} walks the extents and prefetches. {@code RangeFetch}
+ * normally reads only the data shards of the requested range. If one is missing, damaged or slow,
+ * it reconstructs that range from other shards, which is a degraded read. Missing and damaged
+ * shards are reported to a {@code DamageListener}, because repair is the job of {@code scrubber}.
  *
- * <p>A node judges its own drives in {@code storagenode.shard}, and the drives of the index are
- * judged in {@code metadata.raft.health}.
+ * <p>Both paths feed {@code DiskHealth}, with which this process avoids disks that fail or are much
+ * slower than their peers ({@code Outliers}). When all disks are slow, {@code Congestion}
+ * recognizes overload instead, because avoiding disks would then only add work.
  */
 package ninebark.storagenode.stripe;

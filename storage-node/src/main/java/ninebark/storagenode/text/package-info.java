@@ -1,2 +1,6 @@
-/** Operations on text from outside, all of which take linear time. */
+/**
+ * Checks and changes untrusted text in linear time. Java's regular expressions backtrack, so a
+ * crafted input could occupy a processor for a very long time. The store uses RE2/J instead, and
+ * the plain loops of {@link ninebark.storagenode.text.Texts} where that engine would be too slow.
+ */
 package ninebark.storagenode.text;

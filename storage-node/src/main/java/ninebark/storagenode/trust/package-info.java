@@ -1,10 +1,18 @@
 /**
- * Authentication within a cluster: its authority, the certificates of its nodes, and TLS. Knows
- * nothing of the protocols above it. Start at {@link ninebark.storagenode.trust.ClusterSecurity}.
+ * Lets the machines of a cluster authenticate each other. The package provides keys, certificates
+ * and TLS, whereas the cluster's membership code decides who is admitted.
  *
- * <p>{@code ClusterAuthority} issues the certificates and sets their validity, and {@code
- * PeerLimits} bounds what another machine may send. {@code UnprovedConnections} chooses which
- * unauthenticated connection is closed when there are too many. Who is admitted is decided in
- * {@code deploy.membership}, and HTTPS for clients is in {@code gateway.http}.
+ * <p>Start at {@link ninebark.storagenode.trust.ClusterSecurity}, from which the protocols between
+ * members get their mutual TLS. Each member has a permanent key pair ({@code MemberKeys}) and a
+ * certificate of the cluster's own authority, which names its node and its roles. Many members can
+ * sign such certificates, so a signature alone proves little: {@code Credentials} accepts a peer
+ * only while its key is on the list of members.
+ *
+ * <p>A new machine is on no list yet. It calls the {@code MemberPort} of a member, and proves there
+ * that it knows a secret, usually that of a {@code JoinToken}. Even a member may have been taken
+ * over, so {@code PeerLimits} bounds what it may say about itself.
+ *
+ * <p>The package also has the helpers that other connections share, for PEM files, the certificates
+ * of servers and the resolution of host names.
  */
 package ninebark.storagenode.trust;
