@@ -1,6 +1,10 @@
 /**
- * Messages between gateways and index replicas inside Raft's own messages: queries, responses and
- * the outcomes of log entries. They are never stored on a disk. The package knows neither Raft nor
- * connections. Start at {@link ninebark.metadata.message.QueryFormat}.
+ * The formats of the messages between index replicas and their clients: queries, their responses,
+ * the outcomes of log entries, and invitations to hold a partition. Start at {@code
+ * MessageEnvelope}, which gives each of them a magic number, a version and a checksum around a
+ * serialized record.
+ *
+ * <p>These messages are never stored, unlike the log entries and rows of {@code metadata.rows}. The
+ * package knows neither Raft nor connections.
  */
 package ninebark.metadata.message;

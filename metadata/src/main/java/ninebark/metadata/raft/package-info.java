@@ -1,25 +1,21 @@
 /**
- * The replication of the index by Raft. Commands are packed into log entries, committed by Ratis,
- * and applied to the rows of each replica. What a command does is decided in {@link
- * ninebark.metadata.state}, and the faults of Ratis itself are corrected in {@link
- * ninebark.metadata.ratis}.
+ * Replicates the index with Raft, on top of Apache Ratis. What a command does is decided in {@code
+ * metadata.state}, and the bugs of Ratis itself are corrected in {@code metadata.ratis}. This
+ * package has only the values that its subpackages share, such as the members of a group ({@link
+ * ninebark.metadata.raft.IndexGroup}) and the limits of queues and logs ({@link
+ * ninebark.metadata.raft.IndexLimits}).
  *
- * <p>Each of these packages uses only those that follow it:
+ * <p>To understand the whole, start at {@code RaftIndex} in {@code replica}, and follow a command.
+ * {@code routing} finds the partition that has its key. {@code client} batches it with other
+ * commands into a log entry, and sends that to the leader, over {@code transport} if the leader is
+ * another process. Once a majority has the entry, {@code replica} applies it to the rows in {@code
+ * storage}.
  *
- * <ul>
- *   <li>{@code replica} runs the replicas of this process, and splits and repairs them.
- *   <li>{@code revert} protects a group from replicas that have lost entries, and resyncs them.
- *   <li>{@code routing} sends each request to the partition that has its key.
- *   <li>{@code client} batches and retries the requests to one group, changes its voters, and
- *       finishes upgrades.
- *   <li>{@code health} finds slow replicas, and replaces a slow leader.
- *   <li>{@code storage} holds the rows, the checkpoints and the log of one replica.
- *   <li>{@code transport} connects replicas and their clients.
- * </ul>
+ * <p>Two packages handle faults that Raft does not cover: {@code health} replaces a leader that is
+ * slow but still sends heartbeats, and {@code revert} protects the group from a replica that has
+ * forgotten entries.
  *
- * <p>This package has the values that all of them share: who is in a group ({@link
- * ninebark.metadata.raft.IndexGroup}), the sizes of queues, entries and logs and the timeouts
- * ({@link ninebark.metadata.raft.IndexLimits}), the feature level of this build ({@link
- * ninebark.metadata.raft.Features}), and the metrics of the index.
+ * <p>Dependencies point one way, in the order {@code replica}, {@code revert}, {@code routing},
+ * {@code client}, {@code health}, and last {@code storage} and {@code transport}.
  */
 package ninebark.metadata.raft;

@@ -53,7 +53,7 @@ import ninebark.storagenode.shard.RocksMemory;
  * new index is built in a separate folder and moved into place at the end.
  *
  * @param work folder for building the index, on the file system of its final folder
- * @param replicaMode standalone, or the only initial blob of a group that others join afterwards
+ * @param replicaMode standalone, or the only initial voter of a group that others join afterwards
  * @param cipher decrypts the names of objects in shards
  * @param stripesOf creates a reader of stripes for a cluster map; the caller closes it
  */

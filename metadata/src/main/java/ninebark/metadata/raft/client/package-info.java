@@ -1,18 +1,20 @@
 /**
- * Sends requests to one Raft group of the index: batches commands and queries, finds the leader,
- * and retries. Start at {@link ninebark.metadata.raft.client.RemoteIndex}. A process with a replica
- * of its own uses the same batchers and checks.
+ * Sends commands and queries to one Raft group of the index. Start at {@link
+ * ninebark.metadata.raft.client.RemoteIndex}, which is the index of a process without a replica. A
+ * process with a replica shares most of these parts.
  *
- * <p>{@code IndexLimits} in {@code metadata.raft} has the size of the queue and the timeout of a
- * request. {@code BackgroundShare} limits the part of the queue that background work takes. {@code
- * CommandBatcher} and {@code QueryBatcher} size the batches, and {@code LeaderRetry} has the delay
- * of retries.
+ * <p>A command first passes two checks. {@code FreeSpaceGuard} refuses it if it would grow an index
+ * whose drives are nearly full, and {@code FeatureLevelGate} refuses it if the previous release
+ * could not read it and the upgrade is not finished. Background work must also wait for its {@code
+ * BackgroundShare} of the queue, so that it cannot crowd out clients.
  *
- * <p>Two checks precede each command. {@code FreeSpaceGuard} refuses it if the drives of the index
- * are nearly full. {@code FeatureLevelGate} refuses it if it is too new during an upgrade, and
- * decides when an upgrade finishes by itself.
+ * <p>{@code CommandBatcher} then fills the next log entry while the previous one is being
+ * committed, so many commands share one round of replication and one fsync. {@code QueryBatcher}
+ * does the same for short queries. {@code LeaderClient} finds the leader and forwards the requests
+ * to it. An entry without a response is sent again unchanged, which is safe because the state
+ * machine applies it only once.
  *
- * <p>{@code IndexVoters} adds and removes voters. How many machines vote, and which, is decided by
- * {@code Machines} in {@code deploy.membership}.
+ * <p>The package also has two protocols that address the group as a whole: {@code IndexVoters} adds
+ * and removes voters, and {@code DemandExchange} lets the members wake and become idle together.
  */
 package ninebark.metadata.raft.client;

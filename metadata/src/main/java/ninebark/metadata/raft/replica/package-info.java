@@ -1,18 +1,19 @@
 /**
- * The index replicas that run in this process. From the outside in, {@code SelfRepairingIndex}
- * reopens a replica whose files are damaged, {@code RaftIndex} takes commands and queries, {@code
- * RaftReplica} configures and runs Ratis, and {@code RatisStateMachine} applies the committed
- * entries and takes Raft's snapshots. Start at {@link ninebark.metadata.raft.replica.RaftIndex}.
+ * Runs the index replicas of this process. A replica has four layers. From the outside in, {@code
+ * SelfRepairingIndex} resyncs it from its peers if its files are damaged, {@link
+ * ninebark.metadata.raft.replica.RaftIndex} takes commands and queries, {@code RaftReplica} runs
+ * Ratis and sees entries only as bytes, and {@code RatisStateMachine} applies the committed entries
+ * to the rows. Start at {@code RaftIndex}.
  *
- * <p>{@code LeaderCheck} and {@code FollowerReads} make reads linearizable, and {@code
- * DivergenceCheck} notices replicas whose rows differ. {@code Partitions} and {@code
- * PartitionReplica} carry out the splits, merges and moves that {@link ninebark.metadata.partition}
- * has decided. {@code RecoveredReplica} and {@code SurvivingReplica} prepare the first replica
- * after a recovery.
+ * <p>Queries do not pass through the log. To keep them linearizable, a leader first confirms with a
+ * majority that it still leads ({@code LeaderCheck}), and a follower that it has caught up ({@code
+ * FollowerReads}). Neither check relies on a clock. All replicas must compute the same rows, so
+ * {@code DivergenceCheck} compares their digests, and a replica that differs from a majority counts
+ * as damaged.
  *
- * <p>{@code RaftReplica} has the usual election timeouts, which {@code ElectionTimeouts} in {@code
- * metadata.ratis} lengthens while there is no leader. It also decides when rows are flushed and the
- * log is shortened, by its own thresholds and those of {@code IndexLimits} in {@code
- * metadata.raft}.
+ * <p>If the index is split, {@code Partitions} keeps a {@code PartitionReplica} for each further
+ * partition on this server. These classes carry out the splits, merges and moves that {@code
+ * metadata.partition} has decided. After a disaster, {@code RecoveredReplica} or {@code
+ * SurvivingReplica} prepares the first replica from which the index continues.
  */
 package ninebark.metadata.raft.replica;
