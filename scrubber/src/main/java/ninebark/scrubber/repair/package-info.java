@@ -1,14 +1,21 @@
 /**
- * Repairs lost shards, those of the stripes with the least redundancy first.
+ * Reconstructs missing and damaged shards, beginning with the stripes that have the least
+ * redundancy left.
  *
- * <p>Start at {@link ninebark.scrubber.repair.Repairer}. {@code RepairQueue.ORDER} orders the
- * repairs, and {@link ninebark.scrubber.repair.RepairSchedule} decides whether the next one may
- * begin. {@code RepairConfig} has the delays of retries and the time after which a repair is stuck,
- * and {@code Repairer} the time after which it is late.
+ * <p>Start at {@link ninebark.scrubber.repair.Repairer}, which takes the reports of losses and runs
+ * the repairs. It leaves the decisions to {@code RepairSchedule}, which has no threads, clocks or
+ * disks. The schedule takes the stripes in the order of the {@code RepairQueue}, and {@code
+ * RepairThrottle} lets a repair yield to clients only if its stripe lacks a single shard and can
+ * lose another.
  *
- * <p>{@code RepairConfig} and {@code RepairThrottle} limit the share of the disks that repair
- * takes, and {@code StripeRepair} directs the repair of one stripe and chooses the shards to read.
- * {@code BatchRepair} does that for many stripes of a rebuild at once. The bytes are reconstructed
- * where the disks are, in {@code storagenode.task}.
+ * <p>{@code StripeRepair} directs the repair of one stripe. It confirms the loss and chooses the
+ * sources, and then the node that receives the shard reconstructs, verifies and writes it ({@code
+ * storagenode.task}). When a whole drive is rebuilt, {@code BatchRepair} handles many stripes at
+ * once so that hard disks work sequentially, and a stripe that meets an obstacle falls back to a
+ * repair of its own.
+ *
+ * <p>The queue is only in memory. {@code MissingShardReports} therefore records in the index which
+ * placement groups lack shards, so that the background leader finds those stripes again if this
+ * process stops.
  */
 package ninebark.scrubber.repair;

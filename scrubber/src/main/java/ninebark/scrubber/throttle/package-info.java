@@ -1,8 +1,11 @@
 /**
- * Makes background work yield to clients.
+ * Lets scrubbing, repair and rebalancing yield to clients. Start at {@link
+ * ninebark.scrubber.throttle.ClientLoad}, which says whether clients are busy. While they are,
+ * {@link ninebark.scrubber.throttle.BackgroundThrottle} makes a worker pause in proportion to the
+ * time that its last step took. Steps take longer on a loaded drive, so the pauses adapt without
+ * any knowledge of the drive's speed.
  *
- * <p>{@code ClientLoad} detects busy clients, and {@code BackgroundThrottle} says how long the work
- * then waits. The reads that tasks queue at a single drive are limited by {@code DriveBudgets} in
- * {@code storagenode.task}.
+ * <p>{@code ShardBatch} keeps each step short, and {@code Parallelism} lets a store with more
+ * drives take more steps at once.
  */
 package ninebark.scrubber.throttle;
