@@ -1,14 +1,17 @@
 /**
- * Packs, the large stripes that hold the data of many objects. {@link
- * ninebark.lifecycle.pack.ReencodingWorker} moves data into packs when it is a day old, and {@link
- * ninebark.lifecycle.pack.PackCompactor} rewrites the emptiest packs.
+ * Decides which data moves into packs, and when. Small uploads are written as stripes of their own,
+ * with a code that is fast to write. A pack holds many of them in one large stripe with the
+ * long-term code of their class, so that scrubbing and repair handle few large shards. {@code
+ * metadata.pack} performs the moves.
  *
- * <p>This package decides what is packed, and when. {@link ninebark.metadata.pack} moves the
- * extents in the index, and {@link ninebark.storagenode.Packs} writes the bytes.
+ * <p>Start at {@link ninebark.lifecycle.pack.ReencodingWorker}, which packs versions when they are
+ * a day old. It finds them in a queue of the index ({@code ReencodingQueue}), so its work follows
+ * the uploads and not the size of the store. Only occasionally, for example after a change of
+ * codes, does it walk all buckets. {@code GroupEvacuation} moves what is then left in placement
+ * groups that are no longer written to.
  *
- * <p>{@code GarbageBudget} has the share of deleted data that packs may keep, and {@code Ledger} in
- * {@code metadata} ranks the packs. {@code ReencodingWorker} has the age of data and the frequency
- * of runs, {@code ReencodingBatch} the size of a batch, and {@code PackCompactor} the pause between
- * searches.
+ * <p>A pack is immutable, so a deleted blob keeps its space. {@code PackCompactor} copies the live
+ * blobs out of the emptiest packs until the remaining garbage is within the {@code GarbageBudget},
+ * which trades unused space against copying.
  */
 package ninebark.lifecycle.pack;

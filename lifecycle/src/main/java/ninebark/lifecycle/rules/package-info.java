@@ -1,12 +1,18 @@
 /**
- * Execution of lifecycle rules, their preview and their progress. {@link
- * ninebark.metadata.lifecycle.LifecycleEvaluator} decides which action is due; the index checks
- * again that the action still applies.
+ * Executes S3's lifecycle rules: expires versions, aborts old multipart uploads, and moves versions
+ * to other storage classes. Which action is due is decided by the pure {@code LifecycleEvaluator}
+ * in {@code metadata.lifecycle}.
  *
- * <p>Start at {@link ninebark.lifecycle.rules.LifecycleWorker}.
+ * <p>Start at {@link ninebark.lifecycle.rules.LifecycleWorker}, which examines each bucket with
+ * rules once a day and after a change of its settings. The buckets take turns, so a large one does
+ * not hold up the others. A {@code LifecyclePass} walks one bucket, and saves its cursor in the
+ * index after each page. An expiration is a single command, whereas for a transition {@code
+ * TransitionWorker} first writes and verifies a copy if the data must move. Each command describes
+ * the version as it was evaluated, and the index refuses it if the version has changed since. So a
+ * retry or a second worker does no harm.
  *
- * <p>{@code LifecycleConfig} has the rates of actions and copies, and the interval of the worker.
- * {@code TransitionWorker} moves versions to another storage class and limits how many move at
- * once, and {@code AbandonedUploads} finds and aborts the multipart uploads that clients have left.
+ * <p>{@code LifecyclePreview} evaluates the rules in the same way without changing anything. {@code
+ * AbandonedUploads} needs no rule: it finds the multipart uploads that have stopped receiving
+ * parts, and aborts them if the operator has asked for that.
  */
 package ninebark.lifecycle.rules;
