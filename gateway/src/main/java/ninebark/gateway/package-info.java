@@ -1,31 +1,30 @@
 /**
- * The S3 gateway: authenticates and authorizes requests, implements the S3 protocol, and stores and
- * reads objects through the index and the stripes. Start at {@link
- * ninebark.gateway.protocol.request.S3Operation}, the table of all operations, and then at {@link
- * ninebark.gateway.RequestPipeline}, the order of checks that every request passes.
+ * The S3 gateway, which authenticates and authorizes requests, and stores and reads objects through
+ * the index and the stripes.
  *
- * <p>This package also maps failures of the index and the disks to S3's errors ({@code
- * ErrorMapping}), serves static websites ({@code Website}), keeps slow responses alive ({@code
- * SlowOperationResponse}), and delivers inventories and the access logs of buckets ({@code
- * InventoryWorker}, {@code LogDelivery}). Each of the other packages uses only those that follow
- * it:
+ * <p>{@link Gateway} is the running endpoint. It has {@link RequestParts} build the objects that
+ * handle a request, and passes each request to {@link RequestPipeline}. The pipeline routes the
+ * request, verifies its signature ({@link Authentication}), decides access ({@link
+ * RequestAuthorizer}), runs the handler of its operation and sends the response. It is also the
+ * only place where a failure becomes an S3 error. The pages of a {@link Website} pass the same
+ * checks, and so do the access logs and inventories that the store itself writes into buckets
+ * ({@link ServiceWrites}).
+ *
+ * <p>Start at {@link ninebark.gateway.protocol.request.S3Operation}, the table of all operations,
+ * and then read {@link RequestPipeline}. This package assembles the others, each of which uses only
+ * those that follow it in this list:
  *
  * <ul>
  *   <li>{@code remote} replicates to a second site, and migrates from another store.
  *   <li>{@code services} has what is not S3: IAM, STS, KMS, MinIO's API, the admin listener and the
  *       console.
- *   <li>{@code s3} has the operations and their limits.
+ *   <li>{@code s3} has the handlers of the operations.
  *   <li>{@code events} delivers the changes of buckets, for example as notifications.
  *   <li>{@code record} writes the access log, the audit log and the metrics of requests.
  *   <li>{@code client} connects to other stores and to key services.
  *   <li>{@code access} has identities, signatures, logins, policies and rate limits.
  *   <li>{@code protocol} parses S3's requests and documents.
- *   <li>{@code http} has sockets, TLS, timeouts, proxies and the catalogue of errors.
+ *   <li>{@code http} has sockets, TLS and the catalogue of errors.
  * </ul>
- *
- * <p>A request is refused as too much for several reasons: by {@code RateLimiter} in {@code
- * access}, for lack of memory or connections in {@code http}, or because the drives are overloaded,
- * which {@code Congestion} in {@code storagenode.stripe} decides. {@code Responses} sets
- * Retry-After.
  */
 package ninebark.gateway;

@@ -1,15 +1,19 @@
 /**
- * Who sends a request, and what they may do. Start at {@link ninebark.gateway.access.Authorizer},
- * which combines the policies of accounts, identities and buckets with ACLs into one decision.
- * {@code RateLimiter} enforces the {@code Rate} of each user, account and bucket.
+ * Decides who has sent a request, and whether that sender may do what the request asks.
  *
- * <ul>
- *   <li>{@code sigv4} and {@code sigv2} verify signatures, with the allowed clock skew and the
- *       lifetime of presigned URLs in {@code SignatureVerifier}.
- *   <li>{@code identities} keeps users, roles, access keys, sessions and MFA devices.
- *   <li>{@code federation} verifies logins by OpenID Connect and LDAP.
- *   <li>{@code policy} parses and evaluates a policy.
- *   <li>{@code principal} describes the sender of a request.
- * </ul>
+ * <p>The subpackages supply the facts. {@code sigv4} and {@code sigv2} verify a signature with a
+ * key from {@code identities}, and the result is a sender as {@code principal} describes it. {@code
+ * federation} verifies logins with an organisation's accounts instead, and {@code policy} evaluates
+ * a single policy.
+ *
+ * <p>{@link Authorizer} combines the policies of the accounts, the identity and the bucket with the
+ * ACLs into one decision. An explicit deny overrides everything, and access across accounts needs
+ * the consent of both sides. It is a pure function, so its callers look up the bucket first. That
+ * also lets {@link Requirements} explain a request that is known only in part, by running the same
+ * decision with each possible answer to its conditions. Independently of rights, {@link
+ * RateLimiter} refuses requests that exceed the {@link Rate} of their user, account or bucket at
+ * this gateway.
+ *
+ * <p>Start at {@link Authorizer}.
  */
 package ninebark.gateway.access;

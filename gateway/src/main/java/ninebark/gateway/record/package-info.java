@@ -1,11 +1,15 @@
 /**
- * Records of requests: the access log, metrics, audit events, and the last slow and refused
- * requests.
+ * Records what has happened to each request, for operators and for the owners of buckets.
  *
- * <p>Start at {@link ninebark.gateway.record.AccessRecord}.
+ * <p>While a request is served, the pipeline collects the facts about it in an {@link
+ * AccessRecord}. When it ends, {@link RequestRecorder} passes that record to the metrics, the
+ * {@link AccessLog}, the audit log, the {@link BucketLogs} and the lists of recent failed and slow
+ * requests, which {@code status} and {@code explain} show. The recorder also tells the process that
+ * it is not idle, and keeps the {@link RunningReads} whose data garbage collection must not erase
+ * early.
  *
- * <p>{@code SlowRequests} decides which requests are kept as slow, {@code RecentRefusals} how many
- * refusals are kept, and {@code BucketMeters} which buckets get metrics of their own. {@code
- * BucketLogs} limits the buffered access logs of buckets.
+ * <p>Clients decide how many requests there are and what they contain. So the lists and buffers
+ * here are bounded, only the busiest buckets get metrics of their own ({@link BucketMeters}), and
+ * text from clients is escaped before it reaches a log. Start at {@link RequestRecorder}.
  */
 package ninebark.gateway.record;

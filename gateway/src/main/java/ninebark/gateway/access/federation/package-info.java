@@ -1,9 +1,14 @@
 /**
- * Logins with the accounts of an organisation: verifies tokens of its identity providers and
- * passwords of its LDAP directory. It knows no rights and issues no credentials. Start at {@link
- * ninebark.gateway.access.federation.TokenVerifier}.
+ * Verifies logins with the accounts of an organisation: tokens of its OpenID Connect providers, and
+ * passwords of its LDAP directory. The package only establishes who a person is. It knows no rights
+ * and issues no credentials, which is the job of STS.
  *
- * <p>{@code TokenVerifier} has the allowed clock skew and the time for which keys are cached.
- * {@code ProviderClient} and {@code LdapDirectory} have the timeouts and limits of their requests.
+ * <p>{@link TokenVerifier} checks a token against the provider's public keys, which {@link
+ * PublishedKeys} fetches and the verifier caches. A program brings its token along, whereas the
+ * console first obtains one through {@link CodeLogin}. {@link LdapDirectory} checks a password by
+ * authenticating as that user, and reads the user's groups. A refusal is a {@link LoginException},
+ * which keeps the message for the client apart from the detail for administrators.
+ *
+ * <p>Start at {@link TokenVerifier}.
  */
 package ninebark.gateway.access.federation;

@@ -1,14 +1,18 @@
 /**
- * Users, groups, roles, policies and identity providers, and the checks that they pass at a login.
+ * The accounts, users, groups, roles and policies of the store, and the credentials with which they
+ * sign in.
  *
- * <p>Start at {@link ninebark.gateway.access.identities.Identities}. The index stores identities as
- * documents that it does not parse. Every gateway keeps a copy of all of them, so no query is
- * needed to authenticate a request.
+ * <p>The index stores each identity as a document that it does not parse ({@link IamResource}),
+ * with its secrets encrypted by {@link SecretBox}. Every gateway keeps an immutable {@link
+ * IdentitySnapshot} of all of them, so a signature is verified without a query. The snapshot is
+ * refreshed when the index reports a newer epoch. Each request reads that epoch, so a revoked key
+ * stops working on all gateways at once. A change is prepared in an {@link IdentityDraft}, and is
+ * committed only if the epoch is still the same; otherwise it is drafted again. A temporary {@link
+ * Session} is not stored at all, because its token contains it in encrypted form.
  *
- * <p>{@code BuiltInPolicies} are the policies that every store has, and {@code MfaCheck} checks
- * one-time codes and delays further attempts. {@code ConsoleSessions} has the lifetime of a login
- * to the console, and {@code Session} the longest of any session. {@code SecretBox} encrypts the
- * stored secrets, and {@code RootKeyRotation} encrypts them under a new root key. The API that
- * changes identities, with its limits, is in {@code gateway.services.iam}.
+ * <p>Encryption keys and destinations of notifications are kept in the same way, and {@link
+ * RootKeyRotation} re-encrypts all these secrets under a new root key. {@link ReplicatedIdentities}
+ * merges the identities of two sites. Start at {@link Identities}. The API through which clients
+ * change identities is in {@code gateway.services.iam}.
  */
 package ninebark.gateway.access.identities;

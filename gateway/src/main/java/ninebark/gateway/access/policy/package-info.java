@@ -1,10 +1,15 @@
 /**
- * The policy language of buckets, identities and accounts: parsing and evaluation. Pure. An element
- * that cannot be evaluated is refused when a policy is stored, because ignoring it would grant or
- * deny the wrong access.
+ * AWS's policy language for buckets, identities and accounts: parsing and evaluation, without I/O.
  *
- * <p>Start at {@link ninebark.gateway.access.policy.Policy}. {@code ConditionCompiler} and {@code
- * Comparison} have the operators of conditions. The condition keys of S3 get their values in {@code
- * gateway.s3.condition}. {@code Policy} limits the size of a policy.
+ * <p>{@link PolicyFormat} parses the JSON into an immutable {@link Policy}, and has {@link
+ * ConditionCompiler} compile its conditions. An element that cannot be evaluated is refused when
+ * the policy is stored, because ignoring it would grant or deny the wrong access. That includes
+ * unknown operators and condition keys. A policy is then evaluated for a {@link Caller}, an action,
+ * a resource and the {@link ConditionValues} of the request, which {@code gateway.s3.condition}
+ * supplies. Tenants choose both the patterns and the texts to match, so the evaluation has a budget
+ * of steps, and a statement that exceeds it counts as a deny.
+ *
+ * <p>{@link Permissions} combines the policies of one identity, and {@link MinioPolicy} translates
+ * MinIO's dialect into this language. Start at {@link Policy}.
  */
 package ninebark.gateway.access.policy;

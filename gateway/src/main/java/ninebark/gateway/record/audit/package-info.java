@@ -1,10 +1,15 @@
 /**
- * The audit log. {@code AuditRules} decides which requests belong in it, and {@code AuditEvent}
- * describes them without secrets. {@code AuditWriter} and {@code AuditFiles} store the events,
- * {@code AuditDestination} copies them elsewhere, and {@code AuditVerification} checks a stored
- * log. Start at {@link ninebark.gateway.record.audit.AuditLog}.
+ * The audit log, a tamper-evident record of administrative changes, privileged accesses and denied
+ * requests.
  *
- * <p>{@code AuditWriter} limits the queue and sets how long repeated events are merged, and {@code
- * AuditCopy} has the interval of copies.
+ * <p>{@link AuditRules} selects the requests, and the parameters that an {@link AuditEvent} may
+ * show, so that no secret is logged. {@link AuditWriter} appends the events to the {@link
+ * AuditFiles} on a thread of its own. Requests never wait for it, so events are lost while the log
+ * cannot be written, and the log later says how many.
+ *
+ * <p>Each line contains the hash of the line before it ({@link AuditFormat}), so {@link
+ * AuditVerification} notices a line that was changed or removed. An administrator of the server
+ * could still rewrite the whole chain, which is why {@link AuditCopy} sends the lines to an {@link
+ * AuditDestination} beyond their reach. Start at {@link AuditLog}.
  */
 package ninebark.gateway.record.audit;

@@ -1,21 +1,21 @@
 /**
- * Replicates buckets, settings and identities to a second site. Start at {@link
- * ninebark.gateway.remote.replication.BucketReplicator}.
+ * Replicates buckets, their settings and the identities to a second site. This is the sending side;
+ * the receiving side is {@code VersionReceiver} in {@code gateway.s3.operation}. The replicas of
+ * the index are another subject, and lie in {@code metadata.raft}.
  *
- * <ul>
- *   <li>{@code VersionSender} sends the bytes of a version, and {@code CatchUp} slows a backlog
- *       down while clients are busy. {@code Replication} has the timeouts and the number of
- *       parallel transfers.
- *   <li>{@code ReplicationScope} decides which versions a target must have.
- *   <li>{@code Verification} decides when the next comparison of a bucket is due, {@code
- *       SiteVerifier} runs it, {@code RangeRepair} repairs what differs, and {@code SiteStatus}
- *       decides when its result is too old.
- *   <li>{@code SettingsReplication} and {@code IdentityReplication} send the settings of buckets,
- *       and the users.
- * </ul>
+ * <p>There are two paths. The fast one follows the change feed of a bucket, whose order and retries
+ * come from {@code gateway.events.feed}. For each change, {@link BucketReplicator} reads the
+ * version as it is now and has {@link VersionSender} send it, so retried and late changes are
+ * idempotent. {@link CatchUp} slows a backlog down while clients are busy.
  *
- * <p>Order and retries come from {@code SendingWindow} in {@code gateway.events.feed}. The
- * receiving side is {@code VersionReceiver} in {@code gateway.s3.operation}. The replicas of the
- * index have nothing to do with this package, and are in {@code metadata.raft}.
+ * <p>A feed cannot show that the target still has what it once confirmed. So the second path
+ * compares the sites, regularly and after either has started. {@link SiteVerifier} schedules that
+ * work, {@link BucketComparison} finds the key ranges whose digests differ, and {@link RangeRepair}
+ * gives the target the versions that {@link ReplicationScope} says it must have. The progress is
+ * saved in the index as a {@link Verification}, and only such a comparison proves that a site has
+ * everything.
+ *
+ * <p>Settings and users travel separately, in {@link SettingsReplication} and {@link
+ * IdentityReplication}. Start at {@link BucketReplicator}.
  */
 package ninebark.gateway.remote.replication;

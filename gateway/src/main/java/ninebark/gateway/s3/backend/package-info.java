@@ -1,13 +1,18 @@
 /**
- * Dependencies of the operations: index, stripes, storage classes and limits, and the classes that
- * store and read bodies with them. Knows no single operation.
+ * Connects the handlers of S3 with the index and the stripes. The package knows no single
+ * operation.
  *
- * <p>Start at {@link ninebark.gateway.s3.backend.Backend}.
+ * <p>Every handler gets a {@link Backend}, the record of all that operations depend on. A variant
+ * of it has another cipher or another view of the index, which is how the same handlers serve
+ * objects with their own keys, and buckets with an origin.
  *
- * <p>{@code Limits} has the largest upload, the size of pages and metadata, and the size up to
- * which an object is stored in the index, which comes from {@code ShortBody} in {@code
- * storagenode}. {@code BodyWriter} stores a body, and refuses it while {@code StripeStore} in
- * {@code storagenode.stripe} reports an overload. {@code ContentReader} reads it again. {@code
- * QuotaCheck} has the size from which a quota is checked before the body is read.
+ * <p>{@link BodyWriter} stores a body and verifies it against the {@link ClientDigests}. A small
+ * body travels inside the command to the index, and a larger one is written to stripes first.
+ * Either is invisible until the handler commits it. {@link ContentReader} reads a range again,
+ * wherever it is stored, and {@link ResumingReader} continues a download whose data background work
+ * has moved meanwhile. Accesses that only a handler can discover, such as the source of a copy, go
+ * back to the pipeline's rules through {@link ResourceAuthorizer}.
+ *
+ * <p>Start at {@link Backend} and {@link BodyWriter}.
  */
 package ninebark.gateway.s3.backend;
