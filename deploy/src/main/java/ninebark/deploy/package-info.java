@@ -1,21 +1,19 @@
 /**
- * The executable, and the commands that start or recover a server. {@link ninebark.deploy.Main}
- * lists all commands, and {@link ninebark.deploy.process.Store} builds a running server.
+ * The executable, which assembles the lower modules into a server and gives it a command line.
+ *
+ * <p>{@link Main} lists all commands. Most of them lie in {@code admin}, and only send requests to
+ * a running server. This package has the commands that start a server or work on its data folder,
+ * such as {@link ServerCommand} and {@link RecoverCommand}, and some that draw on several packages
+ * of {@code admin}. Below it are three layers:
  *
  * <ul>
- *   <li>{@code admin} has the other commands with their admin endpoints. The warnings of {@code
- *       ninebark status} and their thresholds are in {@code Findings} and {@code NodeFindings} in
- *       {@code admin.status}.
- *   <li>{@code membership} decides how machines join and leave a cluster, and which of them vote in
- *       the index.
- *   <li>{@code process} builds, starts and stops the parts of a process, and formats its log.
- *   <li>{@code setup} reads the configuration, the secrets and MinIO's variables, and prepares the
- *       data folder and the disks.
+ *   <li>{@code process} builds, starts and stops the parts of a running server.
+ *   <li>{@code admin} has a package for each subject of administration, and {@code membership}
+ *       beside it decides how machines join and leave a cluster.
+ *   <li>{@code setup} reads the configuration and the secrets, and prepares the data folder and the
+ *       disks.
  * </ul>
  *
- * <p>The mechanisms lie in the lower modules: requests and access rights in {@code gateway}, repair
- * in {@code scrubber}, the later life of data and its backups in {@code lifecycle}, the index in
- * {@code metadata}, disks, stripes and the choice of codes in {@code storagenode}, and the
- * arithmetic in {@code erasure}.
+ * <p>To follow a start, read {@link ServerCommand} and then {@link ninebark.deploy.process.Store}.
  */
 package ninebark.deploy;

@@ -1,10 +1,15 @@
 /**
- * The administration of a store, with a package for each subject: its command, the admin endpoints
- * that serve it, and the views that it prints.
+ * The administration of a store, with a package for each subject. This is the place to change what
+ * an operator types or reads.
  *
- * <p>Change here what an operator types or reads. The work behind a command is done in a lower
- * module, and the listener and its rights are in {@code gateway.services.admin}. Most packages are
- * named after their command, but {@code sizing} has {@code plan}, and {@code cluster} starts only
- * test clusters. The command {@code node} for real clusters is in {@code deploy.membership}.
+ * <p>Most packages have three parts. A <i>command</i> runs in the operator's process, and sends a
+ * signed request with {@code client}. The <i>endpoints</i> answer it in the server, by calling the
+ * lower module that does the work. Their response is a <i>view</i>, a record that the command
+ * prints as text or as JSON, and that the console can read too. {@code upgrade} is a small example.
+ * The listener and its rights are in {@code gateway.services.admin}.
+ *
+ * <p>Some packages also have logic of their own, above all {@code status}, {@code alerts}, {@code
+ * durability} and {@code sizing}. {@code cluster} starts only test clusters; the command {@code
+ * node} for real ones is in {@code deploy.membership}.
  */
 package ninebark.deploy.admin;

@@ -1,19 +1,19 @@
 /**
- * The processes of Ninebark: the object graph of each of them, and what a process needs beside it.
+ * Builds a running server from the parts of all modules, and keeps it running.
  *
- * <p>Start at {@link ninebark.deploy.process.Store}.
+ * <p>{@link ServerProcess} first opens the data folder and finds the roles of the process. With a
+ * gateway, it builds a {@link Store} in four parts, from the lowest module up: {@link StoreData},
+ * {@link StoreWorkers}, {@link StoreGateway} and {@link StoreAdmin}. A new worker or admin endpoint
+ * is added to one of them. A {@link StoreBackend} hides from these parts whether the index and the
+ * disks are those of a single server or of a cluster. A member without a gateway is a {@link
+ * BackendProcess} instead. In both cases, {@link OpenResources} closes everything in reverse order,
+ * also after a failed start.
  *
- * <ul>
- *   <li>A store is built in four parts: {@code StoreData}, {@code StoreWorkers}, {@code
- *       StoreGateway} and {@code StoreAdmin}. A new worker or admin endpoint is added to one of
- *       them. A member without a gateway is a {@code BackendProcess}.
- *   <li>{@code ServerLoop} starts the store again inside its process, {@code StopSignal} sets the
- *       exit code, and {@code StartupText} is what a start prints.
- *   <li>{@code Readiness} answers load balancers and has their notice before a stop. {@code
- *       ReadProbe} and {@code WatchedIndex} have the times after which reads and the index count as
- *       stalled. {@code ServiceManager} reports to systemd.
- *   <li>{@code LogQueue} limits the log, and {@code JsonLines} and {@code BatchAppender} write it.
- *   <li>{@code SecretFiles} repairs the files with keys, and their shares on the drives.
- * </ul>
+ * <p>{@link ServerLoop} builds the store again in the same process when it must, for example when
+ * the first machine joins, or after a failed write of the index. The other classes look after the
+ * process itself: they answer health checks ({@link Readiness}), write its log ({@link LogQueue}),
+ * repair its {@link SecretFiles}, and end it if it hangs ({@link StallWatchdog}).
+ *
+ * <p>Start at {@link Store}.
  */
 package ninebark.deploy.process;

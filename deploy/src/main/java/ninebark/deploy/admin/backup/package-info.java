@@ -1,7 +1,14 @@
 /**
- * The options and output of the command {@code backup}, and the admin endpoints for backups and
- * their restores. {@code ArchiveOptions} has the timeout of the request for a restore, and {@code
- * JobOutput} the interval of progress reports. The default sample and the shortest retention are in
- * {@code BackupCommand} in {@code deploy}.
+ * The operator's side of backups. The work itself is done in {@code lifecycle.backup}, and the main
+ * command is {@code BackupCommand} in {@code deploy}.
+ *
+ * <p>Backups, checks and restores take long, so they run in the server. A command starts one
+ * through {@link BackupEndpoints}, and {@link JobOutput} prints its progress. Only {@link
+ * OfflineCommand} reads an archive without any server. The options that name a provider, an archive
+ * and a restore point are classes of their own, because several commands share them. {@link
+ * GatewayIdentities} gives backups access to the users, and lies here because {@code gateway} and
+ * {@code lifecycle} do not depend on each other.
+ *
+ * <p>Start at {@link BackupEndpoints}.
  */
 package ninebark.deploy.admin.backup;

@@ -1,2 +1,5 @@
-/** Patterns of bucket names, and the location of an object's data, for several commands. */
+/**
+ * The option that selects buckets by patterns of their names ({@link BucketPatterns}), which the
+ * commands {@code migrate} and {@code replicate} share.
+ */
 package ninebark.deploy.admin.buckets;

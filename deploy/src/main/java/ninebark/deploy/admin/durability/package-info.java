@@ -1,12 +1,17 @@
 /**
- * {@code ninebark durability} and {@code ninebark durability availability}: apply the models of
- * {@code erasure} to assumptions of the command line and to the running cluster. The page of the
- * lab, assembled from this package's resources, repeats the models in JavaScript.
+ * Calculates the nines of durability and availability, by applying the models of the module {@code
+ * erasure}.
  *
- * <p>Start at {@link ninebark.deploy.admin.durability.DurabilityCommand}.
+ * <p>The inputs have three sources. {@link DurabilityCommand} and {@link AvailabilityCommand} take
+ * assumptions from the command line, and need no server. {@link PlannedDurability} describes a
+ * store that does not exist yet. For a running store, {@link LiveClaims} combines assumptions with
+ * the failures that it has measured, using {@link DriveRisks} for what fails together and {@link
+ * Rebuilds} for how long a repair takes. These calculations are pure. {@link DurabilityMonitor}
+ * repeats them in the server and warns when a storage class misses its goal, and {@link GoalAdvice}
+ * finds the cheapest remedy.
  *
- * <p>{@code LiveClaims} calculates the nines of a running store and has the assumed rate of lost
- * AZs, {@code Rebuilds} estimates the time of a rebuild, {@code DurabilityMonitor} warns when a
- * storage class misses its goal, and {@code GoalAdvice} finds the cheapest remedy.
+ * <p>The page of the lab ({@link LabPage}) repeats the models in JavaScript, so a change of a
+ * formula belongs there too. Start at {@link DurabilityCommand} for the models, and at {@link
+ * LiveClaims} for a real store.
  */
 package ninebark.deploy.admin.durability;

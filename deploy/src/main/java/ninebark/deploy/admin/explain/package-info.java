@@ -1,9 +1,13 @@
 /**
- * The command {@code ninebark explain} and its endpoints. It shows where the shards of an object
- * lie and which failures would make it unreadable ({@code ObjectExplainer}), why an access or a
- * login is allowed or denied ({@code AccessEndpoints}), and which recent requests were slow or
- * refused ({@code RequestEndpoints}). Start at {@link
- * ninebark.deploy.admin.explain.ExplainCommand}. Which requests count as slow is decided by {@code
- * SlowRequests} in {@code gateway.record}.
+ * The command {@code ninebark explain}, which answers questions about one object, one access or one
+ * request, whereas {@code status} describes the whole store.
+ *
+ * <p>{@link ObjectExplainer} reads an object's entry in the index and asks the disks for its
+ * shards, to show where they lie and which failures would make it unreadable. {@link
+ * AccessEndpoints} has the gateway decide an access or try a login, by the same rules as for a real
+ * request. {@link RequestEndpoints} says why a recent request was refused or slow, from what this
+ * gateway has recorded in memory.
+ *
+ * <p>Start at {@link ExplainCommand}.
  */
 package ninebark.deploy.admin.explain;

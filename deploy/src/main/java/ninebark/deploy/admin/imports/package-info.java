@@ -1,7 +1,9 @@
 /**
- * Moves users, groups, policies and access keys of a MinIO server into this store.
+ * The command {@code ninebark migrate iam}, which moves the users, groups and policies of a MinIO
+ * server into this store, so that applications keep their access keys.
  *
- * <p>Start at {@link ninebark.deploy.admin.imports.ImportCommand}. The command translates MinIO's
- * archive to a {@link ninebark.gateway.access.identities.IdentityImport}, which the server adds.
+ * <p>{@link ImportCommand} reads MinIO's export, and translates it into a {@link
+ * ninebark.gateway.access.identities.IdentityImport} on the operator's machine. The server adds
+ * that through {@link ImportEndpoints}, and {@link ImportView} lists what was refused and why.
  */
 package ninebark.deploy.admin.imports;

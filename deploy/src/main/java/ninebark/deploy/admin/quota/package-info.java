@@ -1,7 +1,7 @@
 /**
- * The command {@code ninebark bucket quota} and its admin endpoints.
- *
- * <p>Quotas are enforced in {@code metadata.state}, and rate limits by {@code RateLimiter} in
- * {@code gateway.access}.
+ * The command {@code ninebark bucket quota}, which sets and shows quotas and rate limits through
+ * {@link QuotaEndpoints}. Neither is enforced here. The index checks a quota at each commit, in
+ * {@code metadata.state}, while each gateway applies the rate limits by itself, in {@code
+ * RateLimiter}.
  */
 package ninebark.deploy.admin.quota;

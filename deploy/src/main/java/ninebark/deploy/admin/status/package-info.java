@@ -1,14 +1,18 @@
 /**
- * The state of the store: collected from all its parts, evaluated by pure functions, and served to
- * people, scripts and metrics. Changes nothing. Start with {@link
- * ninebark.deploy.admin.status.StatusEvaluation}.
+ * Determines whether the store is healthy, and what the operator should do if it is not. The
+ * package changes nothing.
  *
- * <p>{@code Findings} and {@code NodeFindings} decide when {@code ninebark status} warns, for
- * example when a disk counts as almost full, and {@code FindingText} has the words and the advice.
- * {@code StatusCollector} gathers the facts, {@code GroupTolerance} and {@code DataFolderTolerance}
- * say what may fail, {@code UsableSpace} estimates the free space, {@code SpaceBreakdown} divides
- * the used space, and {@code StatusReport} prints the result. {@code Growth} has the period over
- * which growth is measured, {@code UnusableSpace} the share that is worth a note, and {@code
- * StatusCommand} the exit codes.
+ * <p>Collecting is separate from judging. {@link StatusCollector} gathers the state of all parts
+ * into a {@link StatusSnapshot}, and waits only briefly for the index or a drive, because the
+ * status is needed most when they hang. {@link StatusEvaluation} then draws its conclusions with
+ * pure functions. {@link GroupTolerance} and {@link DataFolderTolerance} say which further failures
+ * the shards, the index and the keys would survive. {@link Findings} and {@link NodeFindings}
+ * decide what deserves a warning, and {@link FindingText} has the words and the advice for each
+ * {@link Finding}.
+ *
+ * <p>The command, the console, the metrics and the alerts all use this evaluation. {@link
+ * StatusView} is its form in JSON, and {@link StatusReport} its text. Space is calculated beside
+ * it: {@link UsableSpace} estimates how much more fits, and {@link SpaceBreakdown} accounts for
+ * what is used. Start at {@link StatusEvaluation}.
  */
 package ninebark.deploy.admin.status;

@@ -1,10 +1,14 @@
 /**
- * The configuration file: a tree of records that is read once. Each module owns its record; this
- * package owns the file.
+ * The configuration of a process, which is read once into a tree of records. Each module owns the
+ * record with its keys and defaults, and this package owns the file.
  *
- * <p>Start at {@link ninebark.deploy.setup.config.NinebarkConfig}.
+ * <p>{@link NinebarkConfig} is the root of that tree. {@link ConfigFile} parses the YAML, and
+ * {@link ConfigReader} derives the keys from the components of the records, so a new key needs no
+ * parsing code. It refuses unknown keys, and reports all problems at once, each with its path. A
+ * {@link Profile} changes the defaults for a container, the file overrides those, and variables and
+ * options override the file. {@link AvailableMemory} fits the buffers into the memory that the
+ * process really has.
  *
- * <p>The default of a key is in the record of its module, unless a {@code Profile} overrides it.
- * {@code AvailableMemory} fits the buffers into the memory of the process.
+ * <p>Start at {@link NinebarkConfig}.
  */
 package ninebark.deploy.setup.config;

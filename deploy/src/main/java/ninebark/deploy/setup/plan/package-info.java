@@ -1,11 +1,16 @@
 /**
- * The folders and disks of a process, and the cluster map that follows from them and from its
- * configuration. The codes are chosen in {@code storagenode.planner}. Starts no process.
+ * Prepares the folders and disks of a process, and derives the cluster map from them and from the
+ * configuration. The package starts no process, and the codes are chosen in {@code
+ * storagenode.planner}.
  *
- * <p>Start at {@link ninebark.deploy.setup.plan.ClusterPlan}.
+ * <p>{@link DataFolder} has the layout of what a process stores, and the lock that keeps a second
+ * process out. {@link DiskFolders} links the configured drives into it, and {@link ListedDisks}
+ * decides by the identity in each folder whether it is a new disk. {@link ClusterPlan} makes the
+ * first cluster map from these disks, and at each later start of a single server, {@link
+ * ClusterMapUpdate} extends the map for new drives and codes.
  *
- * <p>{@code DataFolder} has the layout of the data folder, {@code ListedDisks} decides which
- * folders become disks, and {@code IndexDrives} chooses the drive for the index. {@code
- * DiskFolders} chooses among several data folders that it finds on the disks.
+ * <p>Much of the code guards against a start with the wrong folders. For example, {@link DataDrive}
+ * tells a new drive from the empty folder below one that is not mounted, and an empty index beside
+ * used disks stops the start. Start at {@link DataFolder} and {@link ClusterMapUpdate}.
  */
 package ninebark.deploy.setup.plan;
