@@ -25,7 +25,7 @@ final class ReleaseTable {
 
       Every change to Ninebark passes [the same tests](../../../CONTRIBUTING.md#test). Some faults \
       appear only after hours of load, in a package or during an upgrade, so the longer tests below \
-      run [before each release](../../../CONTRIBUTING.md#release).
+      run [before each release](../development/RELEASING.md).
       After a bug fix, only the steps that it affects are repeated, so each row names its commit.
 
       All steps run on one machine, and clusters consist of processes on it. So the results say \

@@ -1,4 +1,4 @@
-# For GitHub: builds, tests, signs and publishes the release of a tag. CONTRIBUTING.md names the settings that it needs.
+# For GitHub: builds, tests, signs and publishes the release of a tag. deploy/docs/development/RELEASING.md names the settings that it needs.
 name: release
 on:
   push:
@@ -17,7 +17,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
-      - run: echo "Images go to ${IMAGE_REGISTRY:?set this variable of the repository; see CONTRIBUTING.md}"
+      - run: echo "Images go to ${IMAGE_REGISTRY:?set this variable of the repository; see deploy/docs/development/RELEASING.md}"
       - run: deploy/package/release check "$GITHUB_REF_NAME"
 
   advisories:

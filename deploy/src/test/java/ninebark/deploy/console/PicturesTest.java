@@ -27,7 +27,7 @@ import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
 
 /**
  * Takes the screenshots that the documents show, and writes them to {@code deploy/target/pictures}.
- * CONTRIBUTING.md says when to copy them to {@code deploy/docs/images}.
+ * deploy/docs/development/RELEASING.md says when to copy them to {@code deploy/docs/images}.
  */
 @Tag("soak")
 class PicturesTest {

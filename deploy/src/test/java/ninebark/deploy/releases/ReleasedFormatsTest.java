@@ -205,7 +205,7 @@ class ReleasedFormatsTest {
     assertThat(new KindsOfRows().in(sample)).contains("object", "transfer");
   }
 
-  /** A release keeps the file that this test writes; see CONTRIBUTING.md. */
+  /** A release keeps the file that this test writes; see deploy/docs/development/RELEASING.md. */
   @Test
   @Tag("soak")
   void this_build_writes_a_sample_with_each_kind_of_row() throws Exception {

@@ -20,7 +20,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Simulates whole clusters with random clients and faults, each on one thread and decided by its
- * seed. CONTRIBUTING.md says how to let it run for hours, and how to replay a seed.
+ * seed. deploy/docs/development/TEST-HARNESSES.md says how to let it run for hours, and how to
+ * replay a seed.
  */
 class SimulationTest {
   private static final String REPLAY =
