@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Pins the fields, cases and constants of the types that a release stores or sends.
  *
  * <p>The file of a release is a copy of {@code target/records.txt} and is never generated again.
- * Edit a line only to follow a name that is not stored. {@link RecordCodec} stores the names of
- * cases and constants; JSON also stores those of fields.
+ * Edit a line only to follow a name that is not stored, such as the Java type of a text in JSON.
+ * {@link RecordCodec} stores the names of cases and constants; JSON also stores those of fields.
  */
 @Tag("gate")
 class ReleasedRecordsTest {

@@ -14,6 +14,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.CertPathTrustManagerParameters;
@@ -23,6 +24,13 @@ import ninebark.storagenode.failure.Failures;
 
 /** Trust in certificates of given authorities, or of the public ones. */
 public final class AuthorityTrust {
+  /** Releases below this feature level take the stored text of certificates for a file's name. */
+  public static final int TEXT_LEVEL = 5;
+
+  /** The refusal of such a text while one of those releases may return. */
+  public static final String TEXT_TOO_EARLY =
+      "authority: the previous release could not use it, so run 'ninebark upgrade finish' first, or name its file in the configuration";
+
   private static final int MAX_FILE_BYTES = 4 << 20;
 
   /** Room for about twenty certificates. */
@@ -33,8 +41,15 @@ public final class AuthorityTrust {
   private AuthorityTrust() {}
 
   /** Returns the certificates in a file as PEM text for a request, without any key beside them. */
-  public static String text(Path authorities) throws IOException {
-    return Pem.text(Pem.certificates(authorities));
+  public static Optional<String> text(Optional<Path> authorities) throws IOException {
+    return authorities.isPresent()
+        ? Optional.of(Pem.text(Pem.certificates(authorities.get())))
+        : Optional.empty();
+  }
+
+  /** Returns true if a setting has the certificates themselves, and not the name of a file. */
+  public static boolean isText(String authorities) {
+    return authorities.startsWith(BEGIN);
   }
 
   /**
@@ -45,7 +60,7 @@ public final class AuthorityTrust {
   public static void requireText(String authorities) {
     var refusal =
         "authority: expected up to 32 KiB of certificates in PEM, and not the name of a file";
-    if (!authorities.startsWith(BEGIN) || authorities.length() > MAX_TEXT_CHARS) {
+    if (!isText(authorities) || authorities.length() > MAX_TEXT_CHARS) {
       throw new IllegalArgumentException(refusal);
     }
     try {
@@ -60,7 +75,7 @@ public final class AuthorityTrust {
    * file, if it is from the configuration or if release 0.4.0 has stored it.
    */
   public static X509ExtendedTrustManager ofSetting(String authorities) throws IOException {
-    if (authorities.startsWith(BEGIN)) {
+    if (isText(authorities)) {
       return parse("authority", authorities.getBytes(StandardCharsets.UTF_8));
     }
     // Release 0.4.0 took any name from a request. So a device or a file of the kernel, whose

@@ -17,6 +17,7 @@ import ninebark.gateway.services.admin.AdminEndpoint.Request;
 import ninebark.gateway.services.admin.AdminEndpoint.Response;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.Index;
+import ninebark.metadata.Query;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trust.AuthorityTrust;
 import tools.jackson.core.JacksonException;
@@ -83,6 +84,10 @@ public record AlertEndpoints(Alerter alerter, Index index, SecretBox box, TestMe
       var receiver = Optional.ofNullable(AdminJson.read(request.document(), ReceiverConfig.class));
       if (receiver.isPresent()) {
         receiver.get().authority().ifPresent(AuthorityTrust::requireText);
+        if (receiver.get().authority().isPresent()
+            && index.query(new Query.ReadFeatureLevel()) < AuthorityTrust.TEXT_LEVEL) {
+          return Response.error(409, AuthorityTrust.TEXT_TOO_EARLY);
+        }
         return receiver.get().kind() == ReceiverConfig.Kind.COMMAND
             ? Response.error(400, "only the configuration file may name a command")
             : change(request, receiver);

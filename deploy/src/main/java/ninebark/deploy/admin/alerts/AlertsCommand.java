@@ -78,20 +78,12 @@ public final class AlertsCommand extends CommandGroup {
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     var chosen = kind.orElse(url.startsWith("http") ? Kind.WEBHOOK : Kind.MAIL);
+    var text = AuthorityTrust.text(authority);
     ReceiverConfig receiver;
     try {
       receiver =
           new ReceiverConfig(
-              chosen,
-              Optional.of(url),
-              to,
-              from,
-              user,
-              read(secret),
-              authority.isPresent()
-                  ? Optional.of(AuthorityTrust.text(authority.get()))
-                  : Optional.empty(),
-              Optional.empty());
+              chosen, Optional.of(url), to, from, user, read(secret), text, Optional.empty());
     } catch (IllegalArgumentException refused) {
       throw invalid(Failures.describe(refused));
     }

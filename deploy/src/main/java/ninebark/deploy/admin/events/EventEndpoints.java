@@ -28,8 +28,10 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
+import ninebark.metadata.Query;
 import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.trust.AuthorityTrust;
 import tools.jackson.core.JacksonException;
 
 /**
@@ -137,6 +139,10 @@ public record EventEndpoints(
     }
     try {
       var config = AdminJson.read(request.document(), DestinationConfig.class);
+      if (config.authority().isPresent()
+          && index.query(new Query.ReadFeatureLevel()) < AuthorityTrust.TEXT_LEVEL) {
+        return Response.error(409, AuthorityTrust.TEXT_TOO_EARLY);
+      }
       return Response.json(
           new EventsView.Reply(destinations.add(request.parameter(NAME).orElse(""), config)));
     } catch (JacksonException invalid) {

@@ -83,16 +83,21 @@ public final class EventsCommand extends CommandGroup {
               url,
               topic,
               user,
-              secret.isPresent()
-                  ? Optional.of(Files.readString(secret.get()).strip())
-                  : Optional.empty(),
-              authority.isPresent()
-                  ? Optional.of(AuthorityTrust.text(authority.get()))
-                  : Optional.empty(),
+              read(secret),
+              AuthorityTrust.text(authority),
               Optional.ofNullable(properties).orElse(Map.of()));
     } catch (IllegalArgumentException refused) {
       throw invalid(Failures.describe(refused));
     }
+    return store(server, name, config);
+  }
+
+  private static Optional<String> read(Optional<Path> file) throws IOException {
+    return file.isPresent() ? Optional.of(Files.readString(file.get()).strip()) : Optional.empty();
+  }
+
+  private static int store(AdminOptions server, String name, DestinationConfig config)
+      throws IOException, InterruptedException {
     var document = AdminJson.write(config);
     return server.print(
         to ->

@@ -113,7 +113,7 @@ class DestinationConfigTest {
             Optional.of("t"),
             Optional.empty(),
             Optional.empty(),
-            Optional.of(AuthorityTrust.text(files.certificate())),
+            AuthorityTrust.text(Optional.of(files.certificate())),
             Map.of());
     try (var server =
         server(folder.resolve(certificateHost + ".p12"))

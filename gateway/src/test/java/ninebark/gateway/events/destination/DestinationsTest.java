@@ -72,7 +72,7 @@ class DestinationsTest {
       }
       assertThat(stored.destinations()).isEmpty();
 
-      var text = AuthorityTrust.text(file);
+      var text = AuthorityTrust.text(Optional.of(file)).orElseThrow();
       destinations.add("a", webhook(text));
       assertThat(destinations.all().getFirst().config().authority()).contains(text);
 
