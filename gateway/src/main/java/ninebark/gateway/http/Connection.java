@@ -463,6 +463,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
     cookieDropCount = 0;
     skippedEmptyLine = false;
     disarm();
+    return beginExchange(bytes);
+  }
+
+  /** Returns true if a complete request head is valid; its exchange is then the current one. */
+  private boolean beginExchange(byte[] bytes) {
     RequestHead head;
     TrustedProxies.Origin origin;
     try {

@@ -129,44 +129,49 @@ final class SpaceBreakdown {
     boolean lacksHoles = disks.values().stream().anyMatch(MachineSpace.Disk::lacksHoles);
     if (lacksHoles) {
       // The disks count all holes of release 0.4.0 on Btrfs as erased, although some are free.
-      long files =
-          sum(
-              one ->
-                  one.files().indexBytes() + one.files().auditBytes() + one.files().reserveBytes());
-      erased = Math.clamp(used - live - unused.bytes - files, 0, erased);
+      erased = Math.clamp(used - live - unused.bytes - ownFileBytes(), 0, erased);
     }
 
     var parts =
-        new ArrayList<>(
-            List.of(
-                new SpaceView.Part("objects", data.bytes, ""),
-                new SpaceView.Part("old versions", old, "without data that current objects share"),
-                new SpaceView.Part("unfinished uploads", uploads, ""),
-                new SpaceView.Part("parity", parity, ""),
-                new SpaceView.Part(
-                    "index",
-                    snapshots + sum(one -> one.files().indexBytes()),
-                    "with mirrors, snapshots and the smallest objects"),
-                new SpaceView.Part("deleted", deleted + deletedParts, deletedNote),
-                new SpaceView.Part(
-                    "deleted, in packs", inPacks, "returns when enough of a pack is deleted"),
-                new SpaceView.Part(
-                    "erased",
-                    erased,
-                    lacksHoles
-                        ? "returns by copying, at the latest when uploads need it"
-                        : "about to return to the file system"),
-                new SpaceView.Part(
-                    "unreferenced", rest.bytes, "being written, or left to the consistency check"),
-                new SpaceView.Part(
-                    "overhead",
-                    headers + unused.bytes,
-                    "headers, checksums and partly used blocks"),
-                new SpaceView.Part("audit log", sum(one -> one.files().auditBytes()), ""),
-                new SpaceView.Part(
-                    "reserve",
-                    sum(one -> one.files().reserveBytes()),
-                    "lets the store delete on a full drive")));
+        List.of(
+            new SpaceView.Part("objects", data.bytes, ""),
+            new SpaceView.Part("old versions", old, "without data that current objects share"),
+            new SpaceView.Part("unfinished uploads", uploads, ""),
+            new SpaceView.Part("parity", parity, ""),
+            new SpaceView.Part(
+                "index",
+                snapshots + sum(one -> one.files().indexBytes()),
+                "with mirrors, snapshots and the smallest objects"),
+            new SpaceView.Part("deleted", deleted + deletedParts, deletedNote),
+            new SpaceView.Part(
+                "deleted, in packs", inPacks, "returns when enough of a pack is deleted"),
+            new SpaceView.Part(
+                "erased",
+                erased,
+                lacksHoles
+                    ? "returns by copying, at the latest when uploads need it"
+                    : "about to return to the file system"),
+            new SpaceView.Part(
+                "unreferenced", rest.bytes, "being written, or left to the consistency check"),
+            new SpaceView.Part(
+                "overhead", headers + unused.bytes, "headers, checksums and partly used blocks"),
+            new SpaceView.Part("audit log", sum(one -> one.files().auditBytes()), ""),
+            new SpaceView.Part(
+                "reserve",
+                sum(one -> one.files().reserveBytes()),
+                "lets the store delete on a full drive"));
+    return viewWithRest(parts, deletedUntil);
+  }
+
+  private long ownFileBytes() {
+    return sum(
+        one -> one.files().indexBytes() + one.files().auditBytes() + one.files().reserveBytes());
+  }
+
+  /** Returns the view of these parts, and of the used space that none of them explains. */
+  private SpaceView viewWithRest(List<SpaceView.Part> explained, Optional<Instant> deletedUntil) {
+    long used = sum(MachineSpace.FileSystem::usedBytes);
+    var parts = new ArrayList<>(explained);
     parts.add(
         new SpaceView.Part(
             "other",
