@@ -84,8 +84,12 @@ public final class Exchange {
   }
 
   private boolean hasClientLeft() {
-    return !connection.isOpen()
-        && body.nanosSinceEnd(System.nanoTime()).orElse(0) > HALF_CLOSED_TIME.toNanos();
+    if (connection.isOpen()) {
+      return false;
+    }
+    // A client may announce a body and never send it, and a copy does not wait for that body.
+    long now = System.nanoTime();
+    return body.nanosSinceEnd(now).orElse(now - startedNanos) > HALF_CLOSED_TIME.toNanos();
   }
 
   /**

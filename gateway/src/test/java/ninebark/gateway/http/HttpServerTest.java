@@ -30,6 +30,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests closing a listener, and its treatment of clients that are too many or too slow. */
 @Tag("gate")
@@ -475,8 +477,10 @@ class HttpServerTest {
     assertThatThrownBy(() -> head(client)).isInstanceOf(IOException.class);
   }
 
-  @Test
-  void work_ends_when_its_client_has_left() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void work_ends_when_its_client_has_left_with_or_without_sending_its_body(int missingBytes)
+      throws Exception {
     var isWorking = new AtomicBoolean();
     start(
         config(10, LONG, LONG),
@@ -489,7 +493,8 @@ class HttpServerTest {
           }
         });
     var socket = connect();
-    request(socket);
+    var head = "PUT / HTTP/1.1\r\nhost: a\r\ncontent-length: " + missingBytes + "\r\n\r\n";
+    socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
     Waiting.await(isWorking::get);
 
     socket.close();
