@@ -16,6 +16,8 @@ import ninebark.gateway.access.identities.IamResource.KmsKey;
 import ninebark.gateway.access.identities.IamResource.UserKey;
 import ninebark.gateway.access.identities.Identities.Change;
 import ninebark.metadata.Query;
+import ninebark.storagenode.trust.AuthorityTrust;
+import tools.jackson.core.JacksonException;
 
 /**
  * Replicates identities and encryption keys between two sites, in both directions. Root users whose
@@ -232,8 +234,35 @@ public record ReplicatedIdentities(Identities identities, SecretBox secrets) {
           return;
         }
       }
+      var file = identity.flatMap(Merger::authorityFile);
+      if (file.isPresent()
+          && !file.equals(
+              own.document()
+                  .flatMap(text -> authorityFile(IamResourceFormat.decodeRow(name, text))))) {
+        different.put(name, "its authority is the name of a file; add the destination again");
+        return;
+      }
       merged.put(name, result.get());
       identities.put(name, identity);
+    }
+
+    /**
+     * Returns the file that a decrypted destination of release 0.4.0 names. The other site must not
+     * choose a file of this one, so only a name that this site has already may stay.
+     */
+    private static Optional<String> authorityFile(IamResource identity) {
+      if (!(identity instanceof IamResource.EventDestination destination)) {
+        return Optional.empty();
+      }
+      try {
+        return Optional.of(IamResourceFormat.tree(destination.sealedConfig).path("authority"))
+            .filter(value -> !value.isMissingNode() && !value.isNull())
+            .map(value -> value.isString() ? value.stringValue() : value.toString())
+            .filter(text -> !AuthorityTrust.isText(text));
+      } catch (JacksonException _) {
+        // The cause may quote a secret.
+        throw IamException.invalid("The changes of identities are not valid.");
+      }
     }
 
     /** Returns this store's identity, also if only the source has renamed it. */

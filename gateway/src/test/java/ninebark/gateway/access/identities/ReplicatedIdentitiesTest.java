@@ -132,6 +132,26 @@ class ReplicatedIdentitiesTest {
   }
 
   @Test
+  void the_other_site_can_send_the_certificates_of_a_destination_but_cannot_name_a_file()
+      throws Exception {
+    var withText = "{\"authority\":\"-----BEGIN CERTIFICATE-----\"}";
+    first.identities.setDestination("text", Optional.of(withText));
+    first.identities.setDestination("public", Optional.of("{\"authority\":null}"));
+    first.identities.setDestination("file", Optional.of("{\"authority\":\"file:///etc/ca\"}"));
+    exchange();
+
+    assertThat(second.identities.destinations()).containsOnlyKeys("text", "public");
+    assertThat(first.sent.different().values()).singleElement().asString().contains("a file");
+
+    first.now = first.now.plusMillis(1);
+    first.identities.setDestination("file", Optional.of(withText));
+    exchange();
+
+    assertThat(second.identities.destinations()).containsEntry("file", withText);
+    assertThat(first.sent.different()).isEmpty();
+  }
+
+  @Test
   void a_user_has_the_same_key_at_the_other_site_until_the_user_is_removed() throws Exception {
     first.addUser("anna", "anna-key");
     exchange();
