@@ -109,6 +109,26 @@ class AccessExplainerTest {
   }
 
   @Test
+  void a_request_that_exceeded_its_budget_is_explained_with_the_costly_statement() {
+    var http = SignedHttp.root(store);
+    assertThat(http.put("/costly", "").status()).isEqualTo(200);
+    var policy =
+        """
+        {"Version":"2012-10-17","Statement":{"Sid":"slow","Effect":"Deny","Principal":"*",
+        "Action":"s3:ListBucket","Resource":"arn:aws:s3:::costly",
+        "Condition":{"StringLike":{"aws:Referer":"*${aws:UserAgent}b"}}}}""";
+    assertThat(http.put("/costly?policy", policy).status()).isEqualTo(204);
+
+    var refused =
+        http.get("/costly", "referer: " + "a".repeat(20_000), "user-agent: " + "a".repeat(10_000));
+
+    var refusal = explainer.refusal(refused.header("x-amz-request-id")).orElseThrow();
+    assertThat(refusal.explanation().policies().getFirst().statements().getLast().statement())
+        .contains("slow", "exceeds the budget of steps");
+    assertThat(http.delete("/costly").status()).isEqualTo(204);
+  }
+
+  @Test
   void a_disabled_user_has_no_access_and_each_key_finds_its_user() throws IOException {
     try (var iam = store.iam()) {
       iam.createUser(r -> r.userName("eve"));

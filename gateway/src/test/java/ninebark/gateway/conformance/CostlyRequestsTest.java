@@ -124,6 +124,36 @@ class CostlyRequestsTest {
   }
 
   @Test
+  void a_preflight_that_exceeds_the_budget_is_refused_and_an_ordinary_one_is_not() {
+    TestBuckets.make(http, "cors");
+    var headers =
+        IntStream.range(0, 1_500)
+            .mapToObj("<AllowedHeader>h%d</AllowedHeader>"::formatted)
+            .collect(Collectors.joining());
+    var document =
+        "<CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod><AllowedOrigin>*</AllowedOrigin>%s</CORSRule></CORSConfiguration>"
+            .formatted(headers);
+    assertThat(http.put("/cors?cors", document).status()).isEqualTo(200);
+
+    assertThat(preflight(1_480)).isEqualTo(200);
+    assertThat(preflight(0)).isEqualTo(403);
+  }
+
+  /** Asks for the allowed headers from this one on, and returns the status. */
+  private static int preflight(int first) {
+    var names = IntStream.range(first, 1_500).mapToObj(number -> "h" + number).toList();
+    return SignedHttp.anonymous(store)
+        .send(
+            "OPTIONS",
+            "/cors/key",
+            new byte[0],
+            "origin: https://a.example",
+            "access-control-request-method: GET",
+            "access-control-request-headers: " + String.join(",", names))
+        .status();
+  }
+
+  @Test
   void a_signature_cannot_multiply_a_header_by_naming_it_again_and_again() {
     var now =
         DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmssX", Locale.ROOT)

@@ -1,18 +1,51 @@
 package ninebark.gateway.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.gateway.http.error.S3Exception;
+import ninebark.gateway.s3.backend.ContentReader;
 import ninebark.storagenode.ClientId;
+import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Test;
 
 class RequestBudgetTest {
   private final CpuShares shares = new CpuShares(2);
+
+  @Test
+  void a_copy_reads_no_further_piece_of_its_source_when_its_client_has_left() {
+    var hasLeft = new AtomicBoolean();
+    var readCount = new AtomicInteger();
+    var reader =
+        new StripeReader() {
+          @Override
+          public Optional<Piece> next() {
+            readCount.incrementAndGet();
+            return Optional.empty();
+          }
+
+          @Override
+          public void close() {}
+        };
+
+    try (var source = new ContentReader.Source(reader)) {
+      new RequestBudget(Optional.of(shares), hasLeft::get)
+          .run(
+              () -> {
+                assertThatCode(source::next).doesNotThrowAnyException();
+                hasLeft.set(true);
+                assertThatThrownBy(source::next).isInstanceOf(S3Exception.class);
+              });
+    }
+
+    assertThat(readCount).hasValue(1);
+  }
 
   @Test
   void an_ordinary_request_takes_no_turn() {
