@@ -141,6 +141,40 @@ class ShrinkingClusterTest {
   }
 
   @Test
+  void two_replicas_keep_one_history_through_starts_with_different_drives() throws Exception {
+    startServer(4);
+    equip("b", 4);
+    machines.joinSecond();
+    awaitMirrors("b", 2);
+    for (int first : List.of(0, 2)) {
+      machines.close();
+      var missing =
+          Stream.of("a", "b")
+              .flatMap(name -> drives.get(name).subList(first, first + 2).stream())
+              .toList();
+      for (var drive : missing) {
+        Files.move(drive, Path.of(drive + ".off"));
+      }
+      machines.startBoth();
+      try (var s3 = machines.client("a")) {
+        s3.putObject(r -> r.bucket("before").key("at" + first), RequestBody.fromString("small"));
+      }
+      machines.close();
+      for (var drive : missing) {
+        Files.move(Path.of(drive + ".off"), drive);
+      }
+    }
+    machines.startBoth();
+    try (var s3 = machines.client("b")) {
+      for (var key : List.of("at0", "at2")) {
+        assertThat(s3.getObjectAsBytes(r -> r.bucket("before").key(key)).asUtf8String())
+            .isEqualTo("small");
+      }
+    }
+    Owner.verify(machines.client("b"), "before");
+  }
+
+  @Test
   @Tag("soak")
   void the_only_voter_restores_its_lost_or_damaged_replica_from_a_mirror() throws Exception {
     startServer(3);

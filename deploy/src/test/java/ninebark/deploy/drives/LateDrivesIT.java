@@ -3,6 +3,7 @@ package ninebark.deploy.drives;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.Mounts;
 import ninebark.deploy.fixture.StoreProcess;
 import ninebark.deploy.fixture.StoreProcess.Options;
+import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.Hardware;
 import ninebark.storagenode.file.KeptFolders;
 import org.junit.jupiter.api.Test;
@@ -30,6 +32,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
 /** Real servers whose drives come late, and whose host has other habits. */
 class LateDrivesIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final String SNAPSHOTS = "ninebark_index_snapshots_taken_total";
 
   @TempDir Path folder;
 
@@ -58,8 +61,13 @@ class LateDrivesIT {
       store.stop();
     }
     plug(1, 2);
+    var foreign = Files.createDirectory(drive(2).resolve("server"));
+    Files.writeString(foreign.resolve("root.key"), "ab".repeat(32) + "\n");
     try (var store = start(options)) {
       verify(store);
+      Await.await(TIMEOUT, () -> store.json("/status").toString().contains("kept-other-store"));
+      assertThat(KeptFolders.in(drive(2)).getFirst().resolve("root.key"))
+          .hasContent("ab".repeat(32));
       assertThat(store.json("/status").toString()).doesNotContain("kept-history");
     }
   }
@@ -118,6 +126,11 @@ class LateDrivesIT {
       verify(store);
       assertThat(store.json("/status").toString()).contains("cannot be used");
       assertThat(point).isEmptyDirectory();
+      var status = new ArrayList<>(StoreProcess.commandLine());
+      status.addAll(List.of("status", "--data=" + point.resolve("data")));
+      assertThat(new ProcessBuilder(status).redirectErrorStream(true).start().getInputStream())
+          .asString(StandardCharsets.UTF_8)
+          .contains("cannot be used");
     }
   }
 
@@ -168,6 +181,57 @@ class LateDrivesIT {
   }
 
   @Test
+  void a_recovery_from_a_snapshot_finds_the_root_key_in_a_kept_folder() throws Exception {
+    var data = folder.resolve("data");
+    var config = Files.writeString(folder.resolve("store.yaml"), "snapshots: {interval: 300 ms}");
+    var options = Options.PLAIN.with("--data", data.toString());
+    try (var store = start(options.with("--config", config.toString()))) {
+      put(store);
+      double taken = store.metric(SNAPSHOTS);
+      Await.await(TIMEOUT, () -> store.metric(SNAPSHOTS) >= taken + 2);
+      store.stop();
+    }
+    try (var all = Files.walk(data)) {
+      for (var mirror : all.filter(file -> file.endsWith("index-mirror")).toList()) {
+        Folders.delete(mirror);
+      }
+    }
+    Folders.delete(data.resolve("index"));
+    var kept = Files.createDirectory(data.resolve("kept-other-store-1234"));
+    Files.move(data.resolve("root.key"), kept.resolve("root.key"));
+    Folders.writePrivately(data.resolve("root.key"), "ab".repeat(32) + "\n");
+    CommandOutput.recover("index", "--data=" + data);
+    try (var store = start(options)) {
+      verify(store);
+    }
+  }
+
+  @Test
+  void a_container_does_not_take_the_mount_point_of_its_host_for_the_new_drive() throws Exception {
+    var data = folder.resolve("data");
+    var options = withDrives(4, data);
+    var volumes = "for d in %s/d?; do mount --bind $d $d; done".formatted(folder);
+    var insert =
+        "mount -t tmpfs none %1$s && echo name d4 > %1$s/%2$s"
+            .formatted(drive(4), Hardware.DECLARATION);
+    try (var store = start(options.within(Mounts.running(volumes + " && " + insert)))) {
+      put(store);
+      awaitMirrors(store);
+      var disk = ReplaceDiskIT.idOf(store.pages(), drive(4));
+      store.stop();
+      // As 'disk replace' leaves it.
+      Files.writeString(data.resolve("disks/released-" + disk), "");
+    }
+    try (var store = start(options.within(Mounts.running(volumes)))) {
+      Await.await(TIMEOUT, () -> store.log().contains("Mount the drive on the host"));
+      assertThat(drive(4).resolve("identity")).doesNotExist();
+      Mounts.in(store.pid(), insert);
+      Await.await(TIMEOUT, () -> store.log().contains("is online at"));
+      verify(store);
+    }
+  }
+
+  @Test
   void other_digits_and_an_odd_time_zone_change_nothing_and_old_names_are_found() throws Exception {
     var data = folder.resolve("data");
     var host = "JAVA_TOOL_OPTIONS=-Duser.language=ar -Duser.country=EG -Dfile.encoding=ISO-8859-6";
@@ -188,6 +252,18 @@ class LateDrivesIT {
     var utf8 = List.of("env", host, "LC_ALL=C.UTF-8", "TZ=Pacific/Chatham");
     try (var store = start(options.within(utf8))) {
       verify(store);
+    }
+  }
+
+  @Test
+  void the_name_of_an_unrelated_mount_point_does_not_prevent_a_start() throws Exception {
+    // One name is invalid in UTF-8, and the other one in ASCII.
+    var mounts =
+        "for name in '\\351' '\\303\\251'; do d=%s/$(printf $name); mkdir $d && mount -t tmpfs none $d; done"
+            .formatted(Files.createDirectory(folder.resolve("media")));
+    var script = "mount -t tmpfs none %s/media && %s && export LC_ALL=C".formatted(folder, mounts);
+    try (var store = start(withDrives(2, folder.resolve("data")).within(Mounts.running(script)))) {
+      put(store);
     }
   }
 
@@ -222,11 +298,19 @@ class LateDrivesIT {
   }
 
   private StoreProcess launch(Options options) throws IOException {
-    return StoreProcess.launch(folder.resolve("start-" + startCount++), options);
+    return StoreProcess.launch(folder.resolve("start-" + startCount++), abroad(options));
   }
 
   private StoreProcess start(Options options) throws IOException {
-    return StoreProcess.start(folder.resolve("start-" + startCount++), options);
+    return StoreProcess.start(folder.resolve("start-" + startCount++), abroad(options));
+  }
+
+  /** All servers of this class have other digits, and a time zone with a quarter of an hour. */
+  private static Options abroad(Options options) {
+    var flags = new ArrayList<>(options.jvmFlags());
+    flags.addAll(
+        List.of("-Duser.language=ar", "-Duser.country=EG", "-Duser.timezone=Pacific/Chatham"));
+    return new Options(options.prefix(), flags, options.arguments());
   }
 
   private static void awaitMirrors(StoreProcess store) throws Exception {

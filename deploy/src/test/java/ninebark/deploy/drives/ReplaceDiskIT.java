@@ -62,7 +62,7 @@ public class ReplaceDiskIT {
     Plaintext.assertNone(folder);
   }
 
-  private static String idOf(AdminPages store, Path drive) throws IOException {
+  static String idOf(AdminPages store, Path drive) throws IOException {
     for (var disk : store.json("/status").path("disks")) {
       if (disk.path("drive").path("folder").asString().equals(drive.toString())) {
         return disk.path("disk").asString();

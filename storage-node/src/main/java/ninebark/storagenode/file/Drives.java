@@ -4,6 +4,7 @@ import com.google.re2j.Pattern;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,9 +50,34 @@ public final class Drives {
 
   private List<Mount> readMounts() throws IOException {
     var table = system.resolve("proc/self/mountinfo");
+    // The name of any mount point of the host may be invalid in UTF-8.
     return Files.exists(table)
-        ? Files.readAllLines(table).stream().flatMap(line -> Mount.parse(line).stream()).toList()
+        ? new String(Files.readAllBytes(table), StandardCharsets.UTF_8)
+            .lines()
+            .flatMap(line -> Mount.parse(line).stream())
+            .toList()
         : List.of();
+  }
+
+  /** Returns the folder of a file system that is mounted here; empty unless it is a mount point. */
+  public static Optional<String> mountedRoot(Path folder) throws IOException {
+    var real = folder.toRealPath();
+    return mountOf(real, mounts())
+        .filter(mount -> mount.mountPoint.equals(real.toString()))
+        .map(Mount::root);
+  }
+
+  /**
+   * Returns true if a path in a file system is an earlier one with further folders before it. That
+   * is how a container sees the mount point of a drive that its host has not mounted.
+   */
+  public static boolean isDeeper(String path, String earlier) {
+    return !path.equals(earlier) && (earlier.equals("/") || path.endsWith(earlier));
+  }
+
+  /** Compares texts, because the host's character set may be unable to make a path of the outer. */
+  public static boolean isWithin(Path file, String outer) {
+    return (file + "/").startsWith(outer.endsWith("/") ? outer : outer + "/");
   }
 
   /**
@@ -105,9 +131,9 @@ public final class Drives {
   }
 
   /** If two file systems are mounted at the same place, the later one hides the earlier. */
-  private static Optional<Mount> mountOf(Path file, List<Mount> mounts) {
+  public static Optional<Mount> mountOf(Path file, List<Mount> mounts) {
     return mounts.stream()
-        .filter(mount -> file.startsWith(mount.mountPoint))
+        .filter(mount -> isWithin(file, mount.mountPoint))
         .reduce((one, later) -> later.mountPoint.length() >= one.mountPoint.length() ? later : one);
   }
 

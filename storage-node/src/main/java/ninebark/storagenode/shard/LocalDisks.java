@@ -121,8 +121,13 @@ public final class LocalDisks implements Disks {
 
     ShardStore open(Found found, ReplayProgress progress) throws IOException {
       var errors = errors(found.identity.disk(), Optional.of(found));
+      mountNote(found.identity.disk()).remember(found.folder);
       return LocalDisks.open(
           found.folder, found.identity, config, memory, registry, progress, errors);
+    }
+
+    MountNote mountNote(DiskId disk) {
+      return new MountNote(dataFolder.resolve(FOLDER).resolve("mount-" + disk));
     }
 
     /** Returns the counter of a disk, which outlasts the stores that are opened for it. */
@@ -200,6 +205,7 @@ public final class LocalDisks implements Disks {
         throw new FileAlreadyExistsException(
             folder.toString(), null, "found files, expected an empty file system for a new disk");
       }
+      mountNote(location.disk()).requireDrive(folder);
       var wanted =
           new DiskIdentity(cluster, location.disk(), location.node(), location.az(), incarnation);
       var identity = ShardStore.initialize(new RealDiskFiles(folder), wanted);
@@ -824,6 +830,7 @@ public final class LocalDisks implements Disks {
   private static boolean isOffered(Path folder) throws IOException {
     try (var entries = Files.list(folder)) {
       return entries
+          .filter(entry -> !PlatformFiles.contains(entry))
           .map(entry -> entry.getFileName().toString())
           .toList()
           .equals(List.of(ADOPT_FILE));

@@ -3,9 +3,9 @@ package ninebark.deploy.setup.plan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import ninebark.storagenode.file.DriveUse;
@@ -34,16 +34,18 @@ record DataDrive(Path folder, Path mountPoint, Path inside) {
   static Optional<DataDrive> of(Path folder, List<Drives.Mount> mounts) throws IOException {
     var named = DiskFolders.absolute(folder);
     var real = real(named);
-    // Of two mounts at one place, the later hides the earlier.
-    return mounts.reversed().stream()
-        .filter(mount -> real.startsWith(mount.mountPoint()))
-        .max(Comparator.comparingInt(mount -> mount.mountPoint().length()))
-        .map(
-            mount -> {
-              var point = Path.of(mount.mountPoint());
-              return new DataDrive(
-                  named, point, Path.of(mount.root()).resolve(point.relativize(real)));
-            });
+    try {
+      return Drives.mountOf(real, mounts)
+          .map(
+              mount -> {
+                var point = Path.of(mount.mountPoint());
+                return new DataDrive(
+                    named, point, Path.of(mount.root()).resolve(point.relativize(real)));
+              });
+    } catch (InvalidPathException _) {
+      // The host's character set lacks a letter of the folder that a container has mounted.
+      return Optional.empty();
+    }
   }
 
   private static Path real(Path folder) throws IOException {
@@ -59,11 +61,9 @@ record DataDrive(Path folder, Path mountPoint, Path inside) {
   boolean isBelow(DataDrive earlier) {
     boolean isMountGone =
         earlier.mountPoint.startsWith(mountPoint) && !earlier.mountPoint.equals(mountPoint);
-    int count = earlier.inside.getNameCount();
     boolean isDeeper =
         earlier.mountPoint.equals(mountPoint)
-            && inside.getNameCount() > count
-            && (count == 0 || inside.endsWith(earlier.inside.subpath(0, count)));
+            && Drives.isDeeper(inside.toString(), earlier.inside.toString());
     return folder.equals(earlier.folder) && (isMountGone || isDeeper);
   }
 
@@ -88,25 +88,35 @@ record DataDrive(Path folder, Path mountPoint, Path inside) {
     if (mounts.isEmpty() || !Files.isReadable(fstab)) {
       return;
     }
-    for (var line : Files.readAllLines(fstab, StandardCharsets.ISO_8859_1)) {
+    for (var line :
+        new String(Files.readAllBytes(fstab), StandardCharsets.UTF_8).lines().toList()) {
       var fields = List.of(line.strip().replace('\t', ' ').split(" ", -1));
       var point = fields.stream().filter(field -> !field.isEmpty()).skip(1).findFirst();
       if (fields.getFirst().startsWith("#") || point.filter(one -> one.startsWith("/")).isEmpty()) {
         continue;
       }
-      var expected = Path.of(point.get().replace("\\040", " "));
+      var expected = point.get().replace("\\040", " ");
       for (var folder : folders) {
-        var found = of(folder, mounts);
-        if (expected.getNameCount() > 0
-            && DiskFolders.absolute(folder).startsWith(expected)
-            && found.isPresent()
-            && !found.get().mountPoint.startsWith(real(expected))) {
+        var named = DiskFolders.absolute(folder);
+        if ((Drives.isWithin(named, expected) || Drives.isWithin(real(named), expected))
+            && !isMounted(Path.of(expected), real(named), mounts)) {
           throw new IOException(
               "%s: found no store, but %s is in %s and is not mounted. Mount it, or remove that line to begin a new store in the folder below it"
                   .formatted(folder, expected, fstab));
         }
       }
     }
+  }
+
+  /** Returns true if a file system is mounted at a point, or between that point and a folder. */
+  private static boolean isMounted(Path point, Path folder, List<Drives.Mount> mounts)
+      throws IOException {
+    var real = real(point);
+    // A link may lead the folder to another drive.
+    return point.getNameCount() == 0
+        || Drives.mountOf(folder.startsWith(real) ? folder : real, mounts)
+            .filter(mount -> Path.of(mount.mountPoint()).startsWith(real))
+            .isPresent();
   }
 
   /** Lets the disks remember the place of the data folder. */
@@ -131,12 +141,11 @@ record DataDrive(Path folder, Path mountPoint, Path inside) {
     try {
       return Optional.of(Files.readAllLines(disk.resolve(FILE)))
           .filter(lines -> lines.size() == 4 && lines.getFirst().equals(HEAD))
-          .filter(lines -> lines.stream().noneMatch(line -> line.contains("\0")))
           .map(
               lines ->
                   new DataDrive(
                       Path.of(lines.get(1)), Path.of(lines.get(2)), Path.of(lines.get(3))));
-    } catch (IOException missingOrDamaged) {
+    } catch (IOException | InvalidPathException missingOrDamaged) {
       return Optional.empty();
     }
   }

@@ -53,4 +53,18 @@ class DataDriveTest {
         List.of(DATA), fstab, List.of(SYSTEM, mount("/", "/no-such-drive")));
     DataDrive.requireListedMounts(List.of(folder), fstab, List.of(SYSTEM));
   }
+
+  @Test
+  void a_store_may_begin_where_a_link_leads_from_one_mounted_drive_to_another(@TempDir Path folder)
+      throws IOException {
+    var home = Files.createDirectory(folder.toRealPath().resolve("home"));
+    var large = Files.createDirectory(folder.toRealPath().resolve("large"));
+    var data = List.of(Files.createSymbolicLink(home.resolve("link"), large).resolve("data"));
+    var fstab = Files.writeString(folder.resolve("fstab"), "a %s\nb %s\n".formatted(home, large));
+    var ofHome = mount("/", home.toString());
+    DataDrive.requireListedMounts(
+        data, fstab, List.of(SYSTEM, ofHome, mount("/", large.toString())));
+    assertThatThrownBy(() -> DataDrive.requireListedMounts(data, fstab, List.of(SYSTEM, ofHome)))
+        .hasMessageContaining(large + " is in " + fstab);
+  }
 }
