@@ -85,7 +85,7 @@ public record FixedWindow() implements Model {
           losses,
           Combinatorics.binomial(n, losses, p),
           tail,
-          Combinatorics.atLeastOnce(tail, perYear()));
+          Combinatorics.atLeastOnce(tail, (double) perYear()));
     }
   }
 }

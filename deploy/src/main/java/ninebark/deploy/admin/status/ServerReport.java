@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import ninebark.bench.report.Summary;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.services.minio.StoreReport;
 

@@ -247,7 +247,7 @@ final class SpaceBreakdown {
     double oldSpace =
         hasCompression()
             ? old * versionScale
-            : Math.clamp(versions * versionScale - (versions - old), 0, old);
+            : Math.clamp(versions * versionScale - (versions - old), 0, (double) old);
     double explained = snapshots + ofParts * partScale;
     // Without any version, a small remainder is the padding of the other data.
     boolean isPadding =
