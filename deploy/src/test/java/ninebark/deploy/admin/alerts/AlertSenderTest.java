@@ -75,7 +75,7 @@ class AlertSenderTest {
       assertThat(mail(url.replace("localhost", "127.0.0.1"), Inboxes.PASSWORD))
           .contains("127.0.0.1 found");
       assertThat(send(Map.of("kind", "mail", "url", url, "to", "me@example.org")))
-          .contains("certification path", "--authority");
+          .contains("unknown authority", "--authority");
       assertThat(inboxes.passwords).isEmpty();
       assertThat(mail(url, "wrong")).contains("535");
       assertThat(mail(url, Inboxes.PASSWORD)).isEqualTo(SENT);
