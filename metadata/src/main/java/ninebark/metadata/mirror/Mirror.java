@@ -23,6 +23,7 @@ import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.rocks.TableFiles;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.Interruptibly;
+import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.file.BadSectorException;
 import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Damage;
@@ -426,9 +427,11 @@ final class Mirror implements AutoCloseable {
       LOG.error("{}: the index mirror is damaged, and is created again", folder, damage.get());
       fail(damage.get());
       stop();
+      // The writer ends its pin, which would make a deletion through that pin fail halfway.
+      Uninterruptibly.join(writer);
       synchronized (replacing) {
         try (var _ = DriveUse.begin(diskFolder)) {
-          // The next base would otherwise reuse the damaged tables. The writer has ended its pin.
+          // The next base would otherwise reuse the damaged tables.
           delete(PinnedFolder.locate(named));
         } catch (IOException unwritable) {
           LOG.warn("{}: cannot be deleted", folder, unwritable);
