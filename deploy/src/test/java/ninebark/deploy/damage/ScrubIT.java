@@ -117,6 +117,11 @@ class ScrubIT {
     }
     try (var store = TestStore.start(data, options("start-delay: 0 s"));
         var s3 = store.client()) {
+      // So many errors give a warning, which lasts until the owner clears them.
+      for (var disk : store.pages().json("/status").get("disks")) {
+        var id = disk.get("disk").asString();
+        assertThat(TopCommands.run("disk", "clear", id, "--admin", store.admin())).isZero();
+      }
       // No pass is due, so only the index knows of the damage.
       awaitOk(store);
       assertThat(store.pages().metric("ninebark_repair_shards_total")).isPositive();

@@ -109,7 +109,9 @@ record ContainerInspection(
         found =
             found.plus(repairGap(number, gap, overlaps(live, gap), !overlaps(stillBad, filler)));
         if (badPages.subSet(SalvagedFile.pageOf(gap.from()), gap.to()).isEmpty()) {
-          errors.noteDamage(Kind.CHECKSUM, new LogPosition(number, gap.from()));
+          // A read of the shard with this header has counted the same page.
+          errors.noteDamage(
+              Kind.CHECKSUM, new LogPosition(number, SalvagedFile.pageOf(gap.from())));
         }
       }
       if (!(header instanceof ContainerFormat.HeaderCheck.Own) && !badPages.contains(0L)) {
