@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.access.Account;
@@ -26,6 +27,7 @@ import ninebark.gateway.access.Accounts;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.http.HttpConfig;
 import ninebark.gateway.http.HttpServer;
+import ninebark.gateway.http.HttpService;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.record.audit.AuditLog;
@@ -33,6 +35,7 @@ import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminAuthorizer;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminServer;
+import ninebark.gateway.services.console.Console;
 import ninebark.metadata.Index;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -51,6 +54,7 @@ class AdminServerTest {
   private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static final List<String> REASONS = new ArrayList<>();
   private static final AtomicBoolean INDEX_IS_DOWN = new AtomicBoolean();
+  private static final ReentrantLock INDEX_ANSWERS = new ReentrantLock();
   private static TestStore store;
   private static Gateway gateway;
   private static HttpServer admin;
@@ -65,6 +69,10 @@ class AdminServerTest {
                 Index.class.getClassLoader(),
                 new Class<?>[] {Index.class},
                 (_, method, arguments) -> {
+                  if (method.getName().equals("query")) {
+                    INDEX_ANSWERS.lock();
+                    INDEX_ANSWERS.unlock();
+                  }
                   if (INDEX_IS_DOWN.get()
                       && List.of(method.getExceptionTypes()).contains(IOException.class)) {
                     throw new IOException("the index has no majority");
@@ -77,6 +85,10 @@ class AdminServerTest {
   }
 
   private static HttpServer start() throws IOException {
+    return start(UnaryOperator.identity());
+  }
+
+  private static HttpServer start(UnaryOperator<HttpService> front) throws IOException {
     var local =
         new Accounts(
             List.of(
@@ -106,7 +118,7 @@ class AdminServerTest {
                             AdminEndpoint.Response.json(
                                 request.parameter("disk").orElse("") + request.document()))),
                 AuditLog.NONE)),
-        UnaryOperator.identity());
+        front);
   }
 
   @AfterAll
@@ -250,6 +262,41 @@ class AdminServerTest {
   void a_changed_body_is_refused() throws Exception {
     var changed = signed(ROOT, admin, "POST", "/fail", "changed", command(admin, "changed"));
     assertThat(send(changed).statusCode()).isEqualTo(400);
+  }
+
+  @Test
+  void an_open_console_shows_the_status_without_waiting_for_a_silent_index() throws Exception {
+    var server = start(service -> gateway.console(service, "process"));
+    try {
+      var key =
+          "{\"name\": \"%s\", \"secret\": \"%s\", \"code\": \"\"}"
+              .formatted(TestStore.ACCESS_KEY, TestStore.SECRET_KEY);
+      var session =
+          HttpRequest.newBuilder(uri(server, "/console/session")).header(Console.HEADER, "1");
+      var login =
+          send(session.POST(HttpRequest.BodyPublishers.ofString(key)))
+              .headers()
+              .firstValue(Console.LOGIN_HEADER)
+              .orElseThrow();
+      var status =
+          HttpRequest.newBuilder(uri(server, "/console/ninebark/status"))
+              .header(Console.LOGIN_HEADER, login)
+              .timeout(Duration.ofMinutes(1));
+      assertThat(send(status).statusCode()).isEqualTo(200);
+
+      INDEX_ANSWERS.lock();
+      try {
+        assertThat(send(status).statusCode()).isEqualTo(200);
+      } finally {
+        INDEX_ANSWERS.unlock();
+      }
+
+      assertThat(send(session.header(Console.LOGIN_HEADER, login).DELETE()).statusCode())
+          .isEqualTo(200);
+      assertThat(send(status).statusCode()).isEqualTo(401);
+    } finally {
+      server.close(Duration.ZERO);
+    }
   }
 
   @Test

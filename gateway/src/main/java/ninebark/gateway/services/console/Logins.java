@@ -3,8 +3,13 @@ package ninebark.gateway.services.console;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import ninebark.gateway.access.identities.ConsoleSessions;
 import ninebark.gateway.access.identities.ConsoleSessions.Credentials;
@@ -22,6 +27,9 @@ import ninebark.gateway.http.message.Target;
 final class Logins {
   private static final String TICKET = "&ticket=";
   private static final int MAX_CONFIRMED = 10_000;
+
+  /** An index without a majority takes half a minute to refuse a query. */
+  private static final long STATUS_WAIT_SECONDS = 2;
 
   private final ConsoleSessions sessions;
   private final InstantSource clock;
@@ -42,17 +50,30 @@ final class Logins {
 
   /**
    * Works like {@link #of} for a request that only reads an admin page. An open console must be
-   * able to show that the index is down, so the last answer of the index then holds.
+   * able to show that the index is down, so the last answer of the index holds if no new one
+   * arrives soon.
    */
   Credentials ofStatusRequest(Exchange exchange) throws IOException {
     var credentials = inHeader(exchange);
-    try {
+    if (confirmed.getIfPresent(credentials.accessKeyId()) == null) {
       return confirm(credentials);
-    } catch (IOException offline) {
-      if (confirmed.getIfPresent(credentials.accessKeyId()) == null) {
-        throw offline;
-      }
+    }
+    // A late answer still updates the cache, so a logout also arrives while the index is slow.
+    var answer = new FutureTask<>(() -> confirm(credentials));
+    Thread.ofVirtual().name("console-login").start(answer);
+    try {
+      return answer.get(STATUS_WAIT_SECONDS, TimeUnit.SECONDS);
+    } catch (TimeoutException _) {
       return credentials;
+    } catch (ExecutionException failed) {
+      return switch (failed.getCause()) {
+        case IOException _ -> credentials;
+        case RuntimeException refused -> throw refused;
+        default -> throw new IllegalStateException(failed);
+      };
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for the index");
     }
   }
 
