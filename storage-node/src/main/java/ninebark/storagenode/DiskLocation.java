@@ -46,9 +46,12 @@ public record DiskLocation(
    * @param isLocal true if all disks are in one server, whose nodes are only names
    */
   public String name(boolean isLocal) {
-    return drive.folder().isEmpty()
-        ? disk.toString().substring(0, 8)
-        : (isLocal ? "" : node + ":") + drive.folder();
+    return name(disk.toString(), node, drive.folder(), isLocal);
+  }
+
+  /** Works like {@link #name(boolean)}, for a disk that an admin document describes. */
+  public static String name(String id, String node, String folder, boolean isLocal) {
+    return folder.isEmpty() ? id.substring(0, 8) : (isLocal ? "" : node + ":") + folder;
   }
 
   /**

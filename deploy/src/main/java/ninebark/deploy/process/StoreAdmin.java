@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.alerts.AlertEndpoints;
 import ninebark.deploy.admin.alerts.Alerter;
@@ -102,6 +103,8 @@ import ninebark.metadata.partition.PartitionMonitor;
 import ninebark.metadata.quota.QuotaMonitor;
 import ninebark.metadata.raft.client.IndexVoters;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.planner.StorePlanner;
@@ -273,13 +276,19 @@ final class StoreAdmin {
                 data.cluster().orElseThrow().missingMirrorCount()));
   }
 
+  private Map<DiskId, String> diskNames() {
+    return data.map.get().disks().stream()
+        .collect(
+            Collectors.toMap(DiskLocation::disk, place -> place.name(data.server().isPresent())));
+  }
+
   private Machines machines() {
     return data.member().map(Member::machines).orElse(new Machines(List.of()));
   }
 
   Map<String, AdminEndpoint> endpoints(Map<String, String> environment) {
     var endpoints = new HashMap<String, AdminEndpoint>();
-    endpoints.putAll(ScrubEndpoints.of(workers.scrubber, buckets, data.cipher));
+    endpoints.putAll(ScrubEndpoints.of(workers.scrubber, this::diskNames, buckets, data.cipher));
     endpoints.putAll(codes.endpoints());
     endpoints.putAll(
         new AlertEndpoints(

@@ -154,7 +154,7 @@ class GrowIT {
           });
       load.stop();
       assertThat(command(store, 0, "disk", "list"))
-          .contains(leaving.substring(0, 8) + "  ")
+          .contains("  " + leaving.substring(0, 8))
           .contains("is drained; remove it");
       command(store, 0, "disk", "remove", leaving);
       var now = store.json("/disks");

@@ -49,8 +49,7 @@ public class ReplaceDiskIT {
             .describedAs("the same command again")
             .containsExactly(
                 "A drive of this store takes about 60 s to rebuild.",
-                "Disk %s works, and stays in use. To release it: add --yes"
-                    .formatted(idOf(store.pages(), drive).substring(0, 8)));
+                "Disk %s works, and stays in use. To release it: add --yes".formatted(drive));
       }
       for (int i = 0; i < OBJECTS; i++) {
         var key = "k" + i;

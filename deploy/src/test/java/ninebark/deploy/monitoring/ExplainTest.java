@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.List;
 import ninebark.deploy.TopCommands;
 import ninebark.deploy.fixture.Bodies;
 import ninebark.deploy.fixture.TestStore;
@@ -57,8 +58,15 @@ class ExplainTest {
           .contains(
               "readable, and 2 more disks may fail now",
               "but disks share physical drives, of which 0 may fail now",
-              "survives the failure of any 2 disks")
-          .doesNotContain("az-", "node");
+              "survives the failure of any 2 disks");
+      assertThat(text.replaceAll("/\\S+", "FOLDER")).doesNotContain("az-", "node");
+      var folderOfLost = large.at("/stripes/0/shards/5/folder").asString();
+      assertThat(text).contains("shard 5 on " + folderOfLost).doesNotContain(lost.substring(0, 8));
+      for (var command : List.of("disk list", "disk scrub status")) {
+        assertThat(printed(0, (command + " --admin " + admin).split(" ")))
+            .as("%s calls a disk by its folder too", command)
+            .contains("\n" + folderOfLost + " ");
+      }
       assertThat(TopCommands.run("explain", "object", "s3://kept/none", "--admin", admin))
           .isEqualTo(1);
       assertThat(TopCommands.run("explain", "object", "kept/none", "--admin", admin)).isEqualTo(2);

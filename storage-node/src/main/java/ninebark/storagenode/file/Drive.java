@@ -38,14 +38,16 @@ public record Drive(
   /** Returns text such as {@code /mnt/d2 (/dev/sdb1, serial WD-123)}. */
   @Override
   public String toString() {
-    if (folder.isEmpty()) {
-      return "an unknown folder";
-    }
+    return folder.isEmpty() ? "an unknown folder" : after(folder);
+  }
+
+  /** Returns the name of a disk, followed by the device and the serial number if they are known. */
+  public String after(String name) {
     var numbers = String.join(" + ", Hardware.of(this).serialNumbers());
     var details =
         Stream.of(device, numbers.isEmpty() ? "" : "serial " + numbers)
             .filter(detail -> !detail.isEmpty())
             .toList();
-    return details.isEmpty() ? folder : folder + " (" + String.join(", ", details) + ")";
+    return details.isEmpty() ? name : name + " (" + String.join(", ", details) + ")";
   }
 }

@@ -33,7 +33,7 @@ public final class DiskCommand implements Callable<Integer> {
   static final class Disk {
     @Parameters(
         paramLabel = "DISK",
-        description = "The folder of the disk, such as /mnt/d1, or the beginning of its id.")
+        description = "The disk, such as /mnt/d1 or nas-2:/mnt/d1, or the beginning of its id.")
     private String name = "";
 
     Map<String, String> selected() {

@@ -477,7 +477,7 @@ public record DiskEndpoints(
     var waiting = new TreeMap<String, Integer>();
     status.waiting().values().stream()
         .collect(Collectors.groupingBy(reason -> reason, Collectors.summingInt(_ -> 1)))
-        .forEach((reason, count) -> waiting.put(withNames(reason, now), count));
+        .forEach((reason, count) -> waiting.merge(withNames(reason, now), count, Integer::sum));
     var absent =
         now.disks().stream()
             .map(DiskLocation::disk)

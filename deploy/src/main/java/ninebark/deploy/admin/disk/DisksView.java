@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import ninebark.deploy.setup.text.NaturalOrder;
 import ninebark.deploy.setup.text.Table;
 import ninebark.storagenode.DiskFault;
+import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.units.Amounts;
@@ -99,36 +100,36 @@ public record DisksView(
 
   /** Returns the name by which people know a disk: its folder, in a cluster after its machine. */
   private String name(Disk disk) {
-    return disk.drive.folder().isEmpty()
-        ? disk.shortId()
-        : (hasLocalDisks ? "" : disk.node + ":") + disk.drive.folder();
+    return DiskLocation.name(disk.disk, disk.node, disk.drive.folder(), hasLocalDisks);
   }
 
   public String text() {
     var table =
         hasLocalDisks
-            ? new Table("disk", "state", "data", "size", "folder and device")
-            : new Table("disk", "node", "az", "state", "data", "size", "folder and device");
+            ? new Table("disk", "state", "data", "size", "id")
+            : new Table("disk", "az", "state", "data", "size", "id");
     var order =
         NaturalOrder.<Disk>of(disk -> (hasLocalDisks ? "" : disk.node) + disk.drive.folder());
     for (var disk : disks.stream().sorted(order).toList()) {
       var state = disk.failed ? "FAILED" : disk.state.description();
       var data = Amounts.bytes(disk.heldBytes);
       var size = disk.capacityBytes == 0 ? "-" : Amounts.bytes(disk.capacityBytes);
+      // The id tells apart the disks of a replaced machine and those of its successor.
+      var label = disk.drive.after(name(disk));
       if (hasLocalDisks) {
-        table.row(disk.shortId(), state, data, size, disk.drive);
+        table.row(label, state, data, size, disk.shortId());
       } else {
-        table.row(disk.shortId(), disk.node, disk.az, state, data, size, disk.drive);
+        table.row(label, disk.az, state, data, size, disk.shortId());
       }
     }
     return table.text() + "\n" + progress();
   }
 
-  /** Replaces the ids of disks by the folders that people know, on a single server. */
+  /** Replaces the ids of disks, which servers before release 0.5.0 send, by their names. */
   private String named(String reason) {
     var text = reason;
     for (var disk : disks) {
-      text = text.replace(disk.disk, hasLocalDisks ? disk.drive.toString() : disk.shortId());
+      text = text.replace(disk.disk, name(disk));
     }
     return text;
   }

@@ -12,6 +12,7 @@ import ninebark.deploy.admin.status.StatusEndpoints;
 import ninebark.deploy.admin.status.StatusView;
 import ninebark.deploy.setup.text.Terminal;
 import ninebark.storagenode.DiskFault;
+import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine;
@@ -67,9 +68,9 @@ final class Replacement {
     if (old.state() == DiskState.UP
         && !isConfirmed
         && !Terminal.confirms(
-            "Disk %s at %s works. Release it? If you have just replaced its drive, you are done."
-                .formatted(shortId(old), old.drive().folder()))) {
-      print("Disk " + shortId(old) + " works, and stays in use. To release it: add --yes");
+            "Disk %s works. Release it? If you have just replaced its drive, you are done."
+                .formatted(nameOf(old, before)))) {
+      print("Disk " + nameOf(old, before) + " works, and stays in use. To release it: add --yes");
       // A script must not conclude that the drive can be pulled.
       return CommandLine.ExitCode.SOFTWARE;
     }
@@ -87,7 +88,7 @@ final class Replacement {
       now = disk(status());
     }
     if (now.state() == DiskState.OFFLINE) {
-      printInstructions(old);
+      printInstructions(old, nameOf(old, before));
     }
     while (now.incarnation().equals(old.incarnation()) || now.state() != DiskState.UP) {
       if (now.state() == DiskState.UP) {
@@ -106,23 +107,25 @@ final class Replacement {
 
   /** Cancels the replacement. */
   int cancel() throws IOException, InterruptedException {
-    var disk = disk(status());
+    var status = status();
+    var disk = disk(status);
     boolean isReleased =
         Stream.of(DiskFault.values())
             .anyMatch(fault -> fault.isOfReplacement() && has(disk, fault));
     if (!isReleased) {
-      print("Disk " + shortId(disk) + " is not being replaced.");
+      print("Disk " + nameOf(disk, status) + " is not being replaced.");
       return CommandLine.ExitCode.SOFTWARE;
     }
     server.send(to -> to.command(DiskEndpoints.KEEP, Map.of(DiskEndpoints.DISK, name)));
     print(
         "The replacement of disk %s is cancelled. Its old drive is used as soon as it is at %s."
-            .formatted(shortId(disk), disk.drive().folder()));
+            .formatted(nameOf(disk, status), disk.drive().folder()));
     return CommandLine.ExitCode.OK;
   }
 
-  private static String shortId(StatusView.Disk disk) {
-    return disk.disk().substring(0, 8);
+  private static String nameOf(StatusView.Disk disk, StatusView status) {
+    return DiskLocation.name(
+        disk.disk(), disk.node(), disk.drive().folder(), status.hasLocalDisks());
   }
 
   /** Returns true until the server has closed the files of the disk. */
@@ -164,9 +167,9 @@ final class Replacement {
     }
   }
 
-  private void printInstructions(StatusView.Disk old) {
+  private void printInstructions(StatusView.Disk old, String oldName) {
     var folder = old.drive().folder();
-    print("Disk " + shortId(old) + " is released: " + old.drive());
+    print("Disk " + old.drive().after(oldName) + " is released:");
     print(
         old.drive().isMounted()
             ? "  1. unmount "

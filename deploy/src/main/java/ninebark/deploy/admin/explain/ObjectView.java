@@ -10,6 +10,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.deploy.admin.lifecycle.NextAction;
 import ninebark.deploy.setup.text.Terminal;
+import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.placement.FewestFailures;
 import ninebark.storagenode.units.Amounts;
 
@@ -46,7 +47,6 @@ record ObjectView(
     Optional<Integer> remainingDrives,
     Optional<Long> examinedBytes) {
   private static final int MAX_PRINTED_STRIPES = 50;
-  private static final int ID_CHARS = 8;
 
   enum State {
     /** The disk has the shard, and its header is correct. */
@@ -182,7 +182,11 @@ record ObjectView(
                     ? "CANNOT BE READ until offline disks are back"
                     : "readable, and " + Amounts.count(now, "more disk") + " may fail now");
     var disks = Amounts.count(failures.disks.count() - 1, "disk");
-    var fatalDisks = example(failures.disks, disk -> disk.substring(0, ID_CHARS));
+    var names =
+        stripes.stream()
+            .flatMap(stripe -> stripe.shards.stream())
+            .collect(Collectors.toMap(Shard::disk, this::diskName, (first, _) -> first));
+    var fatalDisks = example(failures.disks, disk -> names.getOrDefault(disk, disk));
     if (hasLocalDisks) {
       return state
           + "survives the failure of any %s%nunreadable without, for example, %s%n"
@@ -208,9 +212,11 @@ record ObjectView(
         stripe.shards.stream()
             .collect(
                 Collectors.groupingBy(
-                    shard -> hasLocalDisks ? "" : shard.az + ": ",
+                    shard -> hasLocalDisks ? "" : shard.az,
                     TreeMap::new,
-                    Collectors.mapping(ObjectView::text, Collectors.joining(", "))));
+                    Collectors.mapping(
+                        shard -> "  " + (hasLocalDisks ? "" : shard.az + ": ") + text(shard) + "\n",
+                        Collectors.joining())));
     return "%nstripe %s: %s%s, %s in %s, %s may be lost%n"
             .formatted(
                 stripe.stripe,
@@ -222,14 +228,16 @@ record ObjectView(
                 stripe.scheme,
                 stripe.group,
                 Amounts.count(stripe.remainingRedundancy, "more shard"))
-        + byAz.entrySet().stream()
-            .map(az -> "  " + az.getKey() + az.getValue() + "\n")
-            .collect(Collectors.joining());
+        + String.join("", byAz.values());
   }
 
-  private static String text(Shard shard) {
+  private String diskName(Shard shard) {
+    return DiskLocation.name(shard.disk, shard.node, shard.folder.orElse(""), hasLocalDisks);
+  }
+
+  private String text(Shard shard) {
     var name = "shard " + shard.shard;
-    var onDisk = name + " on " + shard.disk.substring(0, ID_CHARS);
+    var onDisk = name + " on " + diskName(shard);
     return switch (shard.state) {
       case STORED -> onDisk;
       case IMPLICIT -> name + " is all zero";

@@ -4,12 +4,14 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Supplier;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminEndpoint.Response;
 import ninebark.metadata.AllBuckets;
 import ninebark.scrubber.Scrubber;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.DiskId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,29 +30,41 @@ public final class ScrubEndpoints {
   private ScrubEndpoints() {}
 
   public static Map<String, AdminEndpoint> of(
-      Scrubber scrubber, AllBuckets buckets, DataCipher cipher) {
+      Scrubber scrubber,
+      Supplier<Map<DiskId, String>> diskNames,
+      AllBuckets buckets,
+      DataCipher cipher) {
     return Map.of(
         STATUS,
-        AdminEndpoint.get(AdminAction.GET_STATUS, _ -> status(scrubber, buckets, cipher)),
+        AdminEndpoint.get(
+            AdminAction.GET_STATUS, _ -> status(scrubber, diskNames, buckets, cipher)),
         START,
-        command(scrubber, buckets, cipher, () -> scrubber.scrub().start()),
+        command(scrubber, diskNames, buckets, cipher, () -> scrubber.scrub().start()),
         PAUSE,
-        command(scrubber, buckets, cipher, () -> scrubber.scrub().pause()),
+        command(scrubber, diskNames, buckets, cipher, () -> scrubber.scrub().pause()),
         RESUME,
-        command(scrubber, buckets, cipher, () -> scrubber.scrub().resume()));
+        command(scrubber, diskNames, buckets, cipher, () -> scrubber.scrub().resume()));
   }
 
   private static AdminEndpoint command(
-      Scrubber scrubber, AllBuckets buckets, DataCipher cipher, Runnable command) {
+      Scrubber scrubber,
+      Supplier<Map<DiskId, String>> diskNames,
+      AllBuckets buckets,
+      DataCipher cipher,
+      Runnable command) {
     return AdminEndpoint.post(
         AdminAction.MANAGE_BACKGROUND_WORK,
         _ -> {
           command.run();
-          return status(scrubber, buckets, cipher);
+          return status(scrubber, diskNames, buckets, cipher);
         });
   }
 
-  private static Response status(Scrubber scrubber, AllBuckets buckets, DataCipher cipher) {
+  private static Response status(
+      Scrubber scrubber,
+      Supplier<Map<DiskId, String>> diskNames,
+      AllBuckets buckets,
+      DataCipher cipher) {
     var check = scrubber.check().status();
     return Response.json(
         ScrubView.of(
@@ -58,6 +72,7 @@ public final class ScrubEndpoints {
             scrubber.scrub().status(),
             scrubber.repair().status(),
             check,
+            diskNames.get(),
             check.lost().isEmpty() ? Map.of() : names(buckets),
             cipher));
   }

@@ -2,6 +2,7 @@ package ninebark.deploy.admin.scrub;
 
 import java.time.Instant;
 import java.util.stream.Collectors;
+import ninebark.deploy.setup.text.NaturalOrder;
 import ninebark.deploy.setup.text.Table;
 import ninebark.scrubber.state.CheckTally.Count;
 import ninebark.storagenode.units.Amounts;
@@ -42,9 +43,9 @@ final class ScrubReport {
   private String disks() {
     var table =
         new Table("disk", "state", "data", "speed", "scrub pass", "all data read within", "damage");
-    for (var disk : view.disks()) {
+    for (var disk : view.disks().stream().sorted(NaturalOrder.of(ScrubReport::name)).toList()) {
       table.row(
-          disk.disk().substring(0, 8),
+          name(disk),
           disk.state().description(),
           Amounts.bytes(disk.heldBytes()),
           Amounts.bytes(disk.bytesPerSecond()) + "/s",
@@ -58,6 +59,10 @@ final class ScrubReport {
           disk.damaged() == 0 ? "none" : disk.damaged() + " REPAIRED OR IN REPAIR");
     }
     return table.text();
+  }
+
+  private static String name(ScrubView.Disk disk) {
+    return disk.name().orElse(disk.disk().substring(0, 8));
   }
 
   private String index() {

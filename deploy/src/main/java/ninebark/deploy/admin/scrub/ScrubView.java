@@ -14,6 +14,7 @@ import ninebark.scrubber.scrub.ScrubScheduler;
 import ninebark.scrubber.state.CheckProgress;
 import ninebark.scrubber.state.CheckTally.Count;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.StripeOwner;
 
@@ -27,9 +28,12 @@ record ScrubView(
     Check check) {
   /**
    * The scrub of one disk. While a pass is not done, its finish is the time by which it will be.
+   *
+   * @param name the name by which people know the disk; absent before release 0.5.0
    */
   record Disk(
       String disk,
+      Optional<String> name,
       String az,
       DiskState state,
       int pass,
@@ -79,13 +83,14 @@ record ScrubView(
       ScrubScheduler.Status scrub,
       Repairer.Status repair,
       ConsistencyChecker.Status check,
+      Map<DiskId, String> diskNames,
       Map<Long, String> buckets,
       DataCipher cipher) {
     var index = scrub.index();
     return new ScrubView(
         now,
         scrub.pausedUntil(),
-        scrub.disks().stream().map(ScrubView::disk).toList(),
+        scrub.disks().stream().map(disk -> disk(disk, diskNames)).toList(),
         new IndexFiles(index.pass(), index.checkedBytes(), index.ended(), index.damage()),
         new Repair(
             new TreeMap<>(repair.openByRemainingRedundancy()),
@@ -103,9 +108,10 @@ record ScrubView(
             check.lost().stream().map(lost -> lost(lost, buckets, cipher)).toList()));
   }
 
-  private static Disk disk(ScrubScheduler.DiskProgress disk) {
+  private static Disk disk(ScrubScheduler.DiskProgress disk, Map<DiskId, String> names) {
     return new Disk(
         disk.disk().toString(),
+        Optional.ofNullable(names.get(disk.disk())),
         disk.az(),
         disk.state(),
         disk.pass(),
