@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.LoggingEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
@@ -25,6 +26,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class LogQueue extends AsyncAppender {
   private static final Duration INTERVAL = Duration.ofMinutes(1);
+
+  /** The loggers that report on single requests, also on those without a request id. */
+  private static final List<String> PER_REQUEST =
+      List.of(
+          "ninebark.gateway.http.Connection",
+          "ninebark.gateway.services.admin.AdminServer",
+          "ninebark.gateway.services.console.",
+          "ninebark.gateway.access.federation.");
 
   private record Kind(String logger, String format, Optional<String> exception) {}
 
@@ -58,7 +67,7 @@ public final class LogQueue extends AsyncAppender {
   private static boolean isAboutRequest(ILoggingEvent event) {
     var logger = event.getLoggerName();
     return event.getLevel().isGreaterOrEqual(Level.WARN)
-        && (logger.startsWith("ninebark.gateway.http.Connection")
+        && (PER_REQUEST.stream().anyMatch(logger::startsWith)
             || (logger.startsWith("ninebark.gateway.")
                 && event.getMDCPropertyMap().containsKey("requestId")));
   }

@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LogQueueTest {
   private static final String GATEWAY = "ninebark.gateway.ErrorMapping";
@@ -32,6 +34,11 @@ class LogQueueTest {
   }
 
   private void log(String logger, int second, String subject, Exception failure) {
+    log(logger, second, subject, failure, Map.of("requestId", subject));
+  }
+
+  private void log(
+      String logger, int second, String subject, Exception failure, Map<String, String> mdc) {
     var event =
         new LoggingEvent(
             "",
@@ -41,7 +48,7 @@ class LogQueueTest {
             failure,
             new Object[] {subject});
     event.setInstant(Instant.ofEpochSecond(second));
-    event.setMDCPropertyMap(Map.of("requestId", subject));
+    event.setMDCPropertyMap(mdc);
     queue.doAppend(event);
   }
 
@@ -63,6 +70,22 @@ class LogQueueTest {
             "a bug failed",
             "lines like the next one that were left out since 1970-01-01T00:00:00Z: 199",
             "a later one failed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "http.Connection",
+        "services.admin.AdminServer",
+        "services.console.Console",
+        "access.federation.LdapDirectory"
+      })
+  void failures_of_requests_without_an_id_are_limited_too(String source) throws Exception {
+    var logger = Class.forName("ninebark.gateway." + source).getName();
+    for (int i = 0; i < 100; i++) {
+      log(logger, 0, "request " + i, new IOException(), Map.of());
+    }
+    assertThat(lines()).containsExactly("request 0 failed");
   }
 
   @Test
