@@ -18,7 +18,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * JSON. That also keeps the fields that the commands print with {@code --json}.
  *
  * <p>The file of a release is a copy of {@code target/admin.txt} and is never generated again. Edit
- * it only to follow a renamed class, whose name is the first part of each path.
+ * it only to follow a renamed class, whose name is the first part of each path, or another Java
+ * type of the same text in JSON.
  */
 @Tag("gate")
 class ReleasedAdminDocumentsTest {
