@@ -161,7 +161,7 @@ public final class Gateway implements Worker.Owner {
             Cost.PER_CHANGE,
             KEY_USES_INTERVAL,
             () -> {
-              // The keys of monitors and of other sites must not end a rest.
+              // The keys of monitors and of other sites must not wake an idle server.
               if (index.activity().withoutRest(KEY_USES_INTERVAL.multipliedBy(2)).isPositive()) {
                 requests.identities.storeKeyUses();
               }

@@ -41,7 +41,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @Tag("gate")
 class IndirectAccessTest {
-  /** With these, each fault that the store once had is found. */
+  /** With these, each bug that the store once had is found. */
   private static final int SEED_COUNT = Integer.getInteger("ninebark.seeds", 50);
 
   private static final JsonMapper JSON = JsonMapper.shared();

@@ -79,7 +79,7 @@ public final class BucketView<T> {
         filter);
   }
 
-  /** Returns what passes the filter now, by partition and then by bucket. */
+  /** Returns the entries that currently pass the filter, by partition and then by bucket. */
   public List<T> list() throws IOException {
     lock.lock();
     try {

@@ -466,7 +466,7 @@ public sealed interface Command<R extends Reply> {
 
   /**
    * Merges this partition away, so that its predecessor can {@linkplain TakePartition absorb} it.
-   * From this log entry on, it only refers requests. Refused unless it is small and at rest.
+   * From this log entry on, it only refers requests. Refused unless it is small and idle.
    *
    * @param group its Raft group; the command is idempotent
    */

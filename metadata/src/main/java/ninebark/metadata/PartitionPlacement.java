@@ -126,7 +126,7 @@ public final class PartitionPlacement {
     return changes;
   }
 
-  /** Returns what speaks against these replicas of a partition, the most important first. */
+  /** Returns the drawbacks of placing a partition on these replicas, the most important first. */
   private long[] cost(Partition partition, List<Replica> replicas) {
     var cost = new long[4];
     cost[1] = Math.abs(replicas.size() - replicaCount(servers.size()));

@@ -326,7 +326,7 @@ class RebuildTest {
     var arrivals = new AtomicInteger();
     nodes.cluster.listener =
         (call, _, _) -> {
-          // The first sync ends only when another batch has been read and reaches its own sync.
+          // The first fsync ends only when another batch has been read and reaches its own fsync.
           if (call.equals("sync") && arrivals.incrementAndGet() <= 2) {
             writers.arriveAndAwaitAdvance();
           }

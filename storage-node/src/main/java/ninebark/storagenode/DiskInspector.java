@@ -44,7 +44,7 @@ public interface DiskInspector {
   Inspection inspectIndex() throws IOException;
 
   /**
-   * Makes a small synced write unless the drive has just completed one, so that the status of the
+   * Makes a small fsynced write unless the drive has just completed one, so that the status of the
    * disk is fresh afterwards. This wakes a sleeping drive.
    */
   default void probe() throws IOException {}

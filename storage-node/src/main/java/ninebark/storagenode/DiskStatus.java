@@ -114,7 +114,7 @@ public record DiskStatus(
         age);
   }
 
-  /** Returns what the errors say about the future of the drive. */
+  /** Returns the trend of the drive's errors, which may predict its failure. */
   public DriveErrors.Trend trend() {
     return errors.orElse(DriveErrors.NONE).trend();
   }

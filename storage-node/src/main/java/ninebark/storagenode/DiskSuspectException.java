@@ -3,7 +3,7 @@ package ninebark.storagenode;
 import java.io.IOException;
 
 /**
- * Thrown when a disk accepts no writes because a write or sync failed. A successful probe ends
+ * Thrown when a disk accepts no writes because a write or fsync failed. A successful probe ends
  * that.
  */
 public final class DiskSuspectException extends IOException {

@@ -9,7 +9,7 @@ import ninebark.storagenode.units.Amounts;
  * status}.
  *
  * @param readCount places that the drive could not read
- * @param writeCount writes and syncs that have failed
+ * @param writeCount writes and fsyncs that have failed
  * @param checksumCount places that the drive has returned with other bytes than were written
  * @param outageCount times that the drive has vanished or stalled, and then returned
  */

@@ -15,7 +15,7 @@ public interface ShardAppend {
   void awaitReleased() throws InterruptedException;
 
   /**
-   * Waits until the shard is synced.
+   * Waits until the shard is fsynced.
    *
    * @throws DiskTimeoutException if the deadline passes first; the shard may still become durable
    * @throws DiskFullException if the write would use the space reserve

@@ -59,7 +59,7 @@ public interface ShardDisk extends AutoCloseable {
    */
   ShardAppend append(ShardLabel label, MemorySegment bytes, Deadline deadline) throws IOException;
 
-  /** Queues a shard that should share its sync with others. */
+  /** Queues a shard that should share its fsync with others. */
   default ShardAppend append(
       ShardLabel label, MemorySegment bytes, WriteBatch batch, Deadline deadline)
       throws IOException {
@@ -70,7 +70,7 @@ public interface ShardDisk extends AutoCloseable {
   record NewShard(ShardLabel label, MemorySegment bytes) {}
 
   /**
-   * Queues shards in their order. A local disk writes them with a single sync.
+   * Queues shards in their order. A local disk writes them with a single fsync.
    *
    * @param queued receives each write that has begun, also if a later one fails
    */

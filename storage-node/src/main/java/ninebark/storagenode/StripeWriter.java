@@ -39,7 +39,7 @@ public interface StripeWriter extends AutoCloseable {
 
   /**
    * Writes the remaining data, and returns the extents in order. Waits until so many shards are
-   * synced that one more may be lost.
+   * fsynced that one more may be lost.
    */
   List<Extent> finish() throws IOException;
 

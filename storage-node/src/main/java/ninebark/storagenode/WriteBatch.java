@@ -1,8 +1,8 @@
 package ninebark.storagenode;
 
 /**
- * Writes that should share one sync. A disk holds them back until all have arrived. This is a hint:
- * each write is acknowledged after its sync, whenever that happens.
+ * Writes that should share one fsync. A disk holds them back until all have arrived. This is a
+ * hint: each write is acknowledged after its fsync, whenever that happens.
  *
  * @param id equal for all writes of the batch
  * @param size number of writes that each disk gets

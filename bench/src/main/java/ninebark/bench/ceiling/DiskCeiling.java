@@ -14,9 +14,9 @@ import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PageCache;
 
 /**
- * Limits of the device that holds a folder. Files are written before they are measured, so that a
- * sync writes data but no file system metadata, as in a preallocated log. The test of new blocks is
- * the exception. Reads bypass the page cache if the file system supports it.
+ * Limits of the device that holds a folder. Files are written before they are measured, so that an
+ * fsync writes data but no file system metadata, as in a preallocated log. The test of new blocks
+ * is the exception. Reads bypass the page cache if the file system supports it.
  */
 final class DiskCeiling {
   private static final int SMALL_BYTES = 4096;
@@ -82,7 +82,7 @@ final class DiskCeiling {
     return channel;
   }
 
-  /** Appends a synced record; begins again when the log is full. */
+  /** Appends an fsynced record; begins again when the log is full. */
   private static final class Append implements Trials.Operation {
     private final FileChannel log;
     private final ByteBuffer record = random(SMALL_BYTES);
@@ -134,7 +134,7 @@ final class DiskCeiling {
     try (var channel =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       long at = 0;
-      // With a single sync the whole file is written, so that the sync has as much to do as the
+      // With a single fsync the whole file is written, so that the fsync has as much to do as the
       // label says.
       while (at < fileBytes && (!syncEach || System.nanoTime() - untilNanos < 0)) {
         writeFully(channel, large.clear(), at);

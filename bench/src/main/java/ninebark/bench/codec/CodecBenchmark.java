@@ -149,7 +149,7 @@ public class CodecBenchmark {
     next = next + 2L * count <= layout.stripeCount() ? next + count : 0;
   }
 
-  /** Finds faults that need repeated calls, compiled code or several threads. */
+  /** Finds bugs that need repeated calls, compiled code or several threads. */
   @TearDown(Level.Iteration)
   public void checkOutput() {
     if (!matches) {

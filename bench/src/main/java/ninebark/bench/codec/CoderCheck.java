@@ -166,7 +166,7 @@ final class CoderCheck {
   }
 
   private CoderProperties everything() {
-    // Simple faults come first, so that their message is not about a matrix.
+    // Simple bugs come first, so that their message is not about a matrix.
     var first = unaligned(DataPattern.RANDOM, PATTERN_LENGTHS.getFirst());
     few(shape.all()).forEach(lost -> decode(first, Positions.of(lost), Dirt.RANDOM));
     var ranks = recoverMatrix();
@@ -371,7 +371,9 @@ final class CoderCheck {
         });
   }
 
-  /** Finds reads beyond a shard. It comes last, because a crash explains less than other faults. */
+  /**
+   * Finds reads beyond a shard. It comes last, because a crash explains less than other failures.
+   */
   private void betweenGuardPages() {
     var timed =
         options.shardSizes.stream().mapToInt(it -> Math.toIntExact(granularity.roundUp(it)));

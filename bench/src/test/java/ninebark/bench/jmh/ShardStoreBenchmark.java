@@ -35,7 +35,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Threads;
 
-/** The shard store of one disk: synced appends and verified reads. */
+/** The shard store of one disk: fsynced appends and verified reads. */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
 @OutputTimeUnit(TimeUnit.SECONDS)
@@ -91,7 +91,7 @@ public class ShardStoreBenchmark {
     return new ShardKey(GROUP, new StripeId(1_790_000_000_000L, number), 0);
   }
 
-  /** Concurrent appends, so that they share syncs. */
+  /** Concurrent appends, so that they share fsyncs. */
   @Benchmark
   @Threads(16)
   public long append() throws IOException, InterruptedException {

@@ -179,7 +179,7 @@ record AdmissionDecision(
   }
 
   /**
-   * Returns what speaks against a caller whatever its credential is.
+   * Returns the reason to refuse this caller, regardless of its credential.
    *
    * @param roles those that it gets unless it is a member already
    */

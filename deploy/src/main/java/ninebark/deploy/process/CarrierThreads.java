@@ -102,7 +102,7 @@ public final class CarrierThreads {
               each -> each.noteStall(MAX_DELAY.plus(CHECK_INTERVAL), Duration.ofNanos(usedNanos)));
         }
         if (!canRun) {
-          // Carriers that wait for a sync do not count as mounted, but the limit includes them.
+          // Carriers that wait for an fsync do not count as mounted, but the limit includes them.
           long needed = (long) scheduler.getPoolSize() + mounted;
           scheduler.setParallelism(Math.clamp(needed, usualCount, most));
           // Only a task in an almost empty queue starts a carrier, and a new thread has another

@@ -152,7 +152,8 @@ public record ServerLoop(
   }
 
   /**
-   * The JVM shrinks its heap only in a full collection, for which a resting server gives no cause.
+   * The JVM shrinks its heap only in a full collection, which an idle server does not trigger by
+   * itself.
    */
   private static final class HeapRelease implements Runnable {
     private long shrunkBytes;

@@ -11,9 +11,9 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.Report;
 
 /**
- * Keeps the regular reports of other sites in memory while a single server rests, so that they wake
- * no drive. After a restart, the server shows the last saved report until the next one arrives.
- * That report is older, so it never claims that more has arrived.
+ * Keeps the regular reports of other sites in memory while a single server is idle, so that they
+ * wake no drive. After a restart, the server shows the last saved report until the next one
+ * arrives. That report is older, so it never claims that more has arrived.
  *
  * <p>Threads: safe.
  */

@@ -66,7 +66,7 @@ class IdleClusterTest {
           TIMEOUT,
           () -> TopCommands.run("index", "split", "kept/a", "--data=" + folder.resolve("m1")) == 0);
 
-      // Work that the start has left may interrupt the first rest.
+      // Work that the start has left may interrupt the first idle period.
       var findings = new ArrayList<List<String>>();
       var _ =
           Waiting.awaitValue(
@@ -91,7 +91,7 @@ class IdleClusterTest {
     }
   }
 
-  /** Returns what the members do that they should not do at rest. */
+  /** Returns what the members do that they should not do while idle. */
   private List<String> observe(TestMachines machines) throws IOException {
     Pace.pause(Duration.ofSeconds(5));
     double restingCount = sum(machines, "ninebark_resting");

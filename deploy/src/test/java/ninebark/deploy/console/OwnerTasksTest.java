@@ -380,7 +380,7 @@ class OwnerTasksTest {
         Files.readString(Path.of("src/test/resources/browser/press-all.js")) + "return " + call);
   }
 
-  /** Only the console's reads of admin endpoints leave a store at rest. */
+  /** Only the console's reads of admin endpoints leave a store idle. */
   @Test
   void an_open_page_repeats_no_request_that_wakes_the_store() throws Exception {
     s3.createBucket(r -> r.bucket("idle"));

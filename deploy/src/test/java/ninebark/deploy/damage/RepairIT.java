@@ -306,7 +306,7 @@ class RepairIT {
   }
 
   /**
-   * Measures a plain copy of the same amount, with as many threads and regular syncs. It reads all
+   * Measures a plain copy of the same amount, with as many threads and regular fsyncs. It reads all
    * data of the disks, so that the page cache helps as much as during the repair.
    */
   private double plainCopySeconds(Path data, long read, long written) throws Exception {

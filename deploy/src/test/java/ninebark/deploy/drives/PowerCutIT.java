@@ -178,7 +178,7 @@ class PowerCutIT {
 
   /**
    * Throws once the file system is shut down. A machine without power acknowledges nothing, but
-   * ext4 may report success for a sync that the shutdown has interrupted.
+   * ext4 may report success for an fsync that the shutdown has interrupted.
    */
   private void requirePower() throws IOException {
     var _ = Files.readString(folder.resolve(PROBE));

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * must hold on a drive that another program has filled.
  */
 class FailingFilesTest {
-  /** Each of these operations happens in its phase of every life. */
+  /** Each of these operations happens in its phase of every scenario. */
   private static final List<String> SAMPLE =
       List.of(
           "ONE_DRIVE,STOP,ENOSPC,ALL,write:system/data/index/rows/#.sst",
@@ -56,8 +56,8 @@ class FailingFilesTest {
   }
 
   /**
-   * Plays the lives of the property {@code ninebark.faults}, which are separated by spaces, or else
-   * a fault for each kind of operation.
+   * Runs the scenarios of the property {@code ninebark.faults}, which are separated by spaces, or
+   * else a fault for each kind of operation.
    */
   @Test
   @Tag("soak")

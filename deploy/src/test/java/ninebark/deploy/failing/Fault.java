@@ -91,8 +91,8 @@ record Fault(Layout layout, Phase phase, Errno errno, Extent extent, String kind
 
   /**
    * Returns true if the sweep tries this kind in this phase. Snapshots, elections and the writes of
-   * background work fall into any phase by chance, so each is tried where a life causes it. A life
-   * of three machines costs as much as ten others, so it tries only what Raft writes.
+   * background work fall into any phase by chance, so each is tried where a scenario causes it. A
+   * scenario with three machines costs as much as ten others, so it tries only what Raft writes.
    */
   boolean isTried() {
     if (layout != Layout.MEMBER) {
@@ -118,7 +118,7 @@ record Fault(Layout layout, Phase phase, Errno errno, Extent extent, String kind
   }
 
   /**
-   * Returns what the cases have in common that would repeat each other. A running server makes an
+   * Returns a key that is equal for cases that would test the same code. A running server makes an
    * operation of one kind from the same code in each phase, and a start or stop of a single server
    * does so on any number of drives.
    */

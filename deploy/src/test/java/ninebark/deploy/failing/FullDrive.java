@@ -28,7 +28,7 @@ record FullDrive(Shortage shortage, Site site) {
     site.awaitHealthy();
     List.of(Site.SMALL, Site.LARGE).forEach(size -> assertThat(site.put(size)).isEqualTo(200));
     // The first snapshot flushes the index. A drive that fills during a flush makes the store start
-    // again, which the lives with ENOSPC check.
+    // again, which the scenarios with ENOSPC check.
     Waiting.await(Site.TIMEOUT, () -> site.server().metric(Life.SNAPSHOTS) >= 1);
     Files.createDirectory(others());
 
@@ -77,7 +77,7 @@ record FullDrive(Shortage shortage, Site site) {
 
   /**
    * Takes what is free, but not what the reserve lends at this moment. A program may win that race,
-   * and then the store starts again, which the lives with {@code ENOSPC} check.
+   * and then the store starts again, which the scenarios with {@code ENOSPC} check.
    */
   private void fill() throws IOException, InterruptedException {
     var measure = "stat -f -c %s %s".formatted(shortage == Shortage.BYTES ? "%a" : "%d", drive());

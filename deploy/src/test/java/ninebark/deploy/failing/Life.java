@@ -17,8 +17,8 @@ import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
 
 /**
- * The short life of a store, in some phases of which file operations fail. An instance plays one of
- * these faults.
+ * A short scenario for a store, in some phases of which file operations fail. An instance injects
+ * one of these faults.
  *
  * <p>During a shortage, the process must not end, and {@code status} must blame no drive. Without
  * free space, reads must go on. After any fault, and after one new start if the process has ended,
@@ -53,7 +53,7 @@ final class Life {
     this.site = site;
   }
 
-  /** Plays faults of one layout, one after the other, on the same store. */
+  /** Injects faults of one layout, one after the other, on the same store. */
   static List<Outcome> live(List<Fault> faults, FailingFiles files, Path folder) throws Exception {
     boolean needsSnapshots = faults.stream().anyMatch(fault -> fault.phase() == Phase.SNAPSHOT);
     var settings = needsSnapshots ? "snapshots: {interval: 2 s}" : "";
@@ -96,7 +96,7 @@ final class Life {
     if (fault.layout() == Layout.MEMBER
         && fault.phase() != Phase.STOP
         && fault.kind().matches("sync:.*/committed")) {
-      // A member syncs this file in the background, which a quick phase would not see.
+      // A member fsyncs this file in the background, which a quick phase would not see.
       Waiting.await(Site.TIMEOUT, files::hasFailed);
     }
     var outcome = new Outcome(fault, files.kinds(), files.hasFailed());

@@ -15,11 +15,12 @@ import ninebark.deploy.failing.Fault.Layout;
 import ninebark.deploy.failing.Fault.Phase;
 
 /**
- * Chooses the faults of a sweep, and divides them among lives. Most of the cost of a life lies in
- * its starts, so the faults of later phases share the lives that those of the first start need.
+ * Chooses the faults of a sweep, and divides them among scenarios. Most of the cost of a scenario
+ * lies in its starts, so the faults of later phases share the scenarios that the faults of the
+ * first start need.
  */
 final class Plan {
-  /** A longer life would be hard to replay, and would keep the sweep waiting at its end. */
+  /** A longer scenario would be hard to replay, and would keep the sweep waiting at its end. */
   private static final int MAX_FAULTS_PER_LIFE = 8;
 
   private Plan() {}
@@ -60,7 +61,7 @@ final class Plan {
         .orElse(missed);
   }
 
-  /** Deals the faults out like cards, and returns each life as its faults joined by a plus. */
+  /** Deals the faults out like cards, and returns each scenario as its faults joined by a plus. */
   static List<String> lives(List<Fault> faults) {
     var lives = new ArrayList<String>();
     for (var layout : Layout.values()) {

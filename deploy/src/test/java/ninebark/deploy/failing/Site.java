@@ -179,7 +179,7 @@ final class Site implements AutoCloseable {
     return successor.isLeader();
   }
 
-  /** Returns what keeps the store from being OK, with a mirror, and from taking an upload. */
+  /** Returns the problems of the store; empty if it is OK, has a mirror and accepts an upload. */
   List<String> problems() throws IOException {
     var warnings = warnings();
     if (!warnings.equals(notedWarnings)) {

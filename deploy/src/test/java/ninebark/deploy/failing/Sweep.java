@@ -26,8 +26,8 @@ import ninebark.deploy.owner.Volume;
 import ninebark.storagenode.file.Shortage;
 
 /**
- * Plays {@link Life lives} in a process with the preloaded library and mounts of its own. Several
- * run at once, because they mostly wait.
+ * Runs {@link Life scenarios} in a process with the preloaded library and mounts of its own.
+ * Several run at once, because they mostly wait.
  */
 public final class Sweep {
   private static final int THREADS = Integer.getInteger("ninebark.threads", 16);
@@ -35,7 +35,9 @@ public final class Sweep {
   /** Exceeds the size of the gate's sample, all of whose faults must therefore be reached. */
   private static final int REACHED_PER_MISSED = 15;
 
-  /** A cluster counts as so many lives, because its members time out on an overloaded machine. */
+  /**
+   * A cluster counts as so many scenarios, because its members time out on an overloaded machine.
+   */
   private static final int CLUSTER_WEIGHT = Math.min(5, THREADS);
 
   private final Semaphore capacity = new Semaphore(THREADS, true);
@@ -55,7 +57,7 @@ public final class Sweep {
   }
 
   /**
-   * The arguments are an empty folder, a folder for logs, and lives: {@link Fault}s joined by a
+   * The arguments are an empty folder, a folder for logs, and scenarios: {@link Fault}s joined by a
    * plus, or the {@link Shortage} of a {@link FullDrive}. Without any, it sweeps all kinds of
    * operations.
    */
@@ -75,7 +77,7 @@ public final class Sweep {
         sweep.failedCount.get(),
         sweep.outlastedCount.get(),
         missed.size());
-    // Background work does not fall into the same phase in each life of a single server.
+    // Background work does not fall into the same phase in each scenario of a single server.
     boolean isCovered =
         missed.size() <= sweep.outlastedCount.get() / REACHED_PER_MISSED
             && missed.stream().noneMatch(fault -> fault.layout() == Layout.MEMBER);
@@ -83,7 +85,7 @@ public final class Sweep {
   }
 
   /**
-   * Records the kinds of operations of each phase, and plays a fault for each.
+   * Records the kinds of operations of each phase, and injects a fault for each.
    *
    * @return the faults that have not reached their operation in two attempts
    */
@@ -118,7 +120,7 @@ public final class Sweep {
     return outcomes.stream().filter(one -> !one.hasFailed()).map(Life.Outcome::fault).toList();
   }
 
-  /** Returns the outcomes of the lives that have passed. */
+  /** Returns the outcomes of the scenarios that have passed. */
   private List<Life.Outcome> play(List<String> lives) throws Exception {
     remaining.addAll(lives);
     try (var threads = Executors.newFixedThreadPool(THREADS)) {
@@ -168,7 +170,9 @@ public final class Sweep {
     }
   }
 
-  /** Lists the lives that have not passed yet, with which an interrupted sweep can be resumed. */
+  /**
+   * Lists the scenarios that have not passed yet, with which an interrupted sweep can be resumed.
+   */
   private synchronized void saveRemaining() throws IOException {
     Files.writeString(logs.resolve("remaining.txt"), String.join(" ", remaining));
   }

@@ -20,7 +20,7 @@ record Flood(FuzzedStore store) {
   private static final int CONNECTIONS_EACH = 50;
 
   /**
-   * Returns the faults.
+   * Returns the findings.
    *
    * @param ofStranger is sent to a bucket whose policy makes it as costly as possible
    */

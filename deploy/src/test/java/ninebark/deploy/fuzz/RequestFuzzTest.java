@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Sends ordinary requests with hostile values to a whole store; {@link FuzzedStore} is the oracle.
- * A fault prints its request in the notation of {@code fuzz/findings.txt}, where it then belongs.
+ * A failure prints its request in the notation of {@code fuzz/findings.txt}, where it then belongs.
  */
 @Tag("gate")
 class RequestFuzzTest {

@@ -134,7 +134,7 @@ public final class SlowRequestSearch implements Callable<List<String>> {
 
   /**
    * @param selected finds the requests to lengthen, or with its group the one value in them
-   * @param runsPerValue 0 to try all runs until the first fault
+   * @param runsPerValue 0 to try all runs until the first finding
    * @param isLongForm also lengthens what another operation has read already, lets bodies grow to
    *     their limits, and holds the {@link Flood} to its bound
    */
@@ -147,7 +147,7 @@ public final class SlowRequestSearch implements Callable<List<String>> {
     this.random = new Random(seed);
   }
 
-  /** Returns the faults. */
+  /** Returns the findings. */
   @Override
   public List<String> call() throws Exception {
     try (var started = new FuzzedStore(data)) {
@@ -299,7 +299,7 @@ public final class SlowRequestSearch implements Callable<List<String>> {
     var boundaries = boundaries(request.of(value));
     var elements = request.elementsAround(value);
     for (int i = 0; i < runsPerValue; i++) {
-      // Every second attempt has the greatest length, at which a fault shows best.
+      // Every second attempt has the greatest length, at which a bug shows best.
       int length = i % 2 == 0 ? lengths.getLast() : any(lengths);
       int kept = any(boundaries);
       if (!elements.isEmpty() && random.nextInt(3) == 0) {

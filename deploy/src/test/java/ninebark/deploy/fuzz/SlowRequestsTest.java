@@ -25,9 +25,7 @@ class SlowRequestsTest {
 
   @TempDir Path folder;
 
-  /**
-   * The faults of release 0.4.0, each with the value that shows it and the edit that restores it.
-   */
+  /** The bugs of release 0.4.0, each with the value that shows it and the edit that restores it. */
   enum SlowFault {
     RANGE(
         "\nrange: (bytes=0-1)",

@@ -1,7 +1,7 @@
 package ninebark.deploy.growth;
 
 /**
- * The fixes of faults of release 0.3.0, each with the edit that turns it off and the cost that must
+ * The fixes of bugs in release 0.3.0, each with the edit that turns it off and the cost that must
  * then grow.
  */
 enum Fix {

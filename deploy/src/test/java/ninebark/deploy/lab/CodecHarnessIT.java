@@ -25,7 +25,7 @@ class CodecHarnessIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final String BRIEFLY = " --size 4KiB --warmup 0s --time 5ms --iterations 2";
 
-  /** The C example with a fault, which the compiler's options choose. */
+  /** The C example with a bug, which the compiler's options choose. */
   private static final String BROKEN =
       """
       #include <stdio.h>

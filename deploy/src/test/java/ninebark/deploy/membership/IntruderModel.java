@@ -76,7 +76,7 @@ public final class IntruderModel {
     ofThief.put(stolen, victim.file.get().keys());
   }
 
-  /** Plays the histories of some seeds, each in a subfolder of its own. */
+  /** Runs the histories of some seeds, each in a subfolder of its own. */
   public static void play(Path folder, long firstSeed, int count) throws IOException {
     for (long seed = firstSeed; seed < firstSeed + count; seed++) {
       try (var cluster = new ModelCluster(folder.resolve("seed-" + seed))) {

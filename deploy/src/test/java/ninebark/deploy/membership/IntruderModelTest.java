@@ -17,7 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Plays the {@link IntruderModel}, and shows that it finds the faults of release 0.3.0. */
+/**
+ * A model-based test that runs the {@link IntruderModel}, and shows that it finds the bugs of
+ * release 0.3.0.
+ */
 @Tag("gate")
 class IntruderModelTest {
   private static final int GATE_SEED_COUNT = 24;

@@ -3,7 +3,7 @@ package ninebark.deploy.owner;
 import java.util.List;
 
 /**
- * The fixes of faults of earlier releases, each with the edits that turn it off and a history that
+ * The fixes of bugs in earlier releases, each with the edits that turn it off and a history that
  * must then fail.
  */
 enum Fix {

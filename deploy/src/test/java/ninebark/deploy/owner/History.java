@@ -14,9 +14,9 @@ import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
 
 /**
- * One life of a store. After each act and its mishap, the owner follows the advice of {@code
- * status} until no warning is left, and notes what may fail. At the end, each such {@link Promise}
- * is tested.
+ * One scenario of the model-based test. After each act and its mishap, the owner follows the advice
+ * of {@code status} until no warning is left, and notes what may fail. At the end, each such {@link
+ * Promise} is tested.
  *
  * <p>The servers use real threads, sockets and time, so a script repeats the owner's acts, but not
  * the order of the store's own steps. No check depends on speed, apart from {@link #TIMEOUT}.

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import ninebark.storagenode.file.Folders;
 
 /**
- * Plays histories in a process with mounts of its own. Several run at once, because they mostly
+ * Runs histories in a process with mounts of its own. Several run at once, because they mostly
  * wait.
  */
 public final class OwnerModel {

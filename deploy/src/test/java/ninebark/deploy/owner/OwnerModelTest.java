@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Holds {@code status} to its word; {@link History} describes how. */
+/** A model-based test of what {@code status} reports and advises; {@link History} describes how. */
 class OwnerModelTest {
 
   private static final int THREADS = 4;
@@ -45,9 +45,7 @@ class OwnerModelTest {
             "1006:ONE_FOLDER:3:ADD_DRIVE+KILL,FILL"));
   }
 
-  /**
-   * Plays the {@link Script}s of the property, which are separated by spaces, or else 200 seeds.
-   */
+  /** Runs the {@link Script}s of the property, which are separated by spaces, or else 200 seeds. */
   @Test
   @Tag("soak")
   void chosen_histories_keep_all_promises() throws Exception {

@@ -33,7 +33,7 @@ class CarrierThreadsTest {
   @Test
   void virtual_threads_run_though_all_their_carriers_wait_for_a_class()
       throws IOException, InterruptedException {
-    // The JVM replaces carriers that wait for a pipe or a sync, but still counts them as its
+    // The JVM replaces carriers that wait for a pipe or an fsync, but still counts them as its
     // threads.
     var silent = new ArrayList<Process>();
     try {

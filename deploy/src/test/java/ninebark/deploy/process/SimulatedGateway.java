@@ -514,7 +514,7 @@ public final class SimulatedGateway {
         .map(PlacementGroup::toString);
   }
 
-  /** Returns what is not as it should be, as operators see it; empty if all is well. */
+  /** Returns a problem that an operator would see; empty if all is well. */
   public Optional<String> problem() throws IOException {
     var now = map.refresh();
     for (var location : now.disks()) {

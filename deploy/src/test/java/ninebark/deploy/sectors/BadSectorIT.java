@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>A <em>round</em> breaks one file of each kind on one drive, and lets one phase of the store's
  * work meet them first. The store must then heal by itself, and survive as many drives as its
- * status says. The gate plays a sample of rounds, and the soak tests every combination. {@code
+ * status says. The gate runs a sample of rounds, and the soak tests every combination. {@code
  * -Dninebark.rounds='0:START:START:1 2:SCRUB:END:8'} replays some. The logs are in {@code
  * target/sectors}.
  */

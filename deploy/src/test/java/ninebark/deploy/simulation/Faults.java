@@ -12,7 +12,7 @@ import java.util.Set;
 final class Faults {
   /** A kind of fault. */
   enum Kind {
-    /** One machine loses its power, and what it did not sync. */
+    /** One machine loses its power, and what it did not fsync. */
     POWER,
     /** All machines lose their power at once. */
     BLACKOUT,
@@ -28,7 +28,7 @@ final class Faults {
     PAUSE,
     /** Some messages take up to a second. */
     SLOW_NETWORK,
-    /** A disk fails to sync or to write, once. */
+    /** A disk fails to fsync or to write, once. */
     DISK_ERROR,
     /** Each access to a disk takes a thousand times as long. */
     SLOW_DISK,

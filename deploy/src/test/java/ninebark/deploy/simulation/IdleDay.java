@@ -41,7 +41,7 @@ import org.assertj.core.api.SoftAssertions;
 
 /**
  * Counts the wake-ups and writes of whole servers on a day without clients, and then checks that
- * their rest has hidden no fault and no due work.
+ * being idle has hidden no fault and no due work.
  *
  * <p>The servers are started as the product starts them, with Ratis, RocksDB and real files. Only
  * time, threads and sockets are simulated. So any thread that polls is found, whether or not it

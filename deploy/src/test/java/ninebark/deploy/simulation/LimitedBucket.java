@@ -89,7 +89,7 @@ final class LimitedBucket {
     }
   }
 
-  /** Checks that the objects do not exceed the quota. Returns what they take. */
+  /** Checks that the objects do not exceed the quota. Returns their number and total size. */
   private Query.Count check(Clients.Session session) throws IOException {
     var stored = clients.measure(session, NAME);
     if (stored.bytes() > MAX_BYTES || stored.objects() > MAX_OBJECTS) {

@@ -1,8 +1,6 @@
 package ninebark.deploy.simulation;
 
-/**
- * Faults that a test puts into the store, one for each part of it. The simulation must find them.
- */
+/** Bugs that a test plants in the store, one for each part of it. The simulation must find them. */
 enum PlantedFault {
   /** Shards that a lost handoff disk took stay missing. */
   LOST_HANDOFF(

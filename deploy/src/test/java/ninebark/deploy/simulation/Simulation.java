@@ -35,10 +35,10 @@ final class Simulation {
   private static final long SMALLEST_CLUSTER_SEED = 18;
   private static final int MAX_POLLS = 10_000;
 
-  /** Maximum number of seeds to detect a planted fault. A time limit depends on the machine. */
+  /** Maximum number of seeds to detect a planted bug. A time limit depends on the machine. */
   private static final int SEARCHED_CLUSTERS = 60;
 
-  /** This cluster has frequent crashes and elections, so a fault of the log shows at once. */
+  /** This cluster has frequent crashes and elections, so a bug in the log shows at once. */
   private static final long FIRST_SEARCHED_SEED = 26;
 
   /** If a real thread took part, a few of so many histories would differ. */
@@ -61,7 +61,7 @@ final class Simulation {
    * Usage: {@code replay SEED}, {@code short SEED}, {@code az SEED}, {@code sick SEED}, {@code
    * clocks SEED}, {@code repeat SEED}, {@code find FAULT}, {@code run SECONDS}, {@code count
    * CLUSTERS}, {@code poll} or {@code monitors}. Exits with 1 if a guarantee was broken, or if a
-   * planted fault was not found.
+   * planted bug was not found.
    */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     // Before randomness is simulated: two processes would choose the same temporary file.

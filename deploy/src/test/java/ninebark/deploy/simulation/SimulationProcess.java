@@ -18,7 +18,7 @@ import ninebark.storagenode.fixture.JvmOptions;
 /**
  * Starts the JVM of a simulation.
  *
- * @param folder receives the agent, and the classes with planted faults
+ * @param folder receives the agent, and the classes with planted bugs
  */
 public record SimulationProcess(Path folder, Class<?> agentClass, Class<?> mainClass) {
   /** Packs the classes that the JVM needs before the others. */
@@ -112,7 +112,7 @@ public record SimulationProcess(Path folder, Class<?> agentClass, Class<?> mainC
             });
   }
 
-  /** Puts a fault into a class of the store, which the next simulation uses. */
+  /** Plants a bug in a class of the store, which the next simulation uses. */
   public void plant(String source, String correct, String wrong) throws IOException {
     var path = Path.of("..", source);
     var text = Files.readString(path);

@@ -86,7 +86,7 @@ final class World {
 
   /**
    * Time between two requests and between two faults, as a multiple of that in the busiest
-   * clusters. Some faults need many requests, others hours.
+   * clusters. Some bugs need many requests, others hours.
    */
   final int calmness;
 

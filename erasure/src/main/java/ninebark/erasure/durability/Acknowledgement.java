@@ -1,8 +1,8 @@
 package ninebark.erasure.durability;
 
 /**
- * The number of shards that are synced when a write is acknowledged. The code's full tolerance
- * holds at that moment only if all n are synced.
+ * The number of shards that are fsynced when a write is acknowledged. The code's full tolerance
+ * holds at that moment only if all n are fsynced.
  */
 public record Acknowledgement(Redundancy redundancy, int syncedShards) {
   public Acknowledgement {
@@ -15,7 +15,7 @@ public record Acknowledgement(Redundancy redundancy, int syncedShards) {
 
   /**
    * Returns how many shards may be lost directly after the acknowledgement, before the others are
-   * written: {@code w-k} for {@code w} synced shards.
+   * written: {@code w-k} for {@code w} fsynced shards.
    */
   public int remainingRedundancyAtFirst() {
     return Math.min(redundancy.tolerance(), syncedShards - redundancy.k());

@@ -292,7 +292,7 @@ public final class Authorizer {
     return explain(request, decide(request));
   }
 
-  /** Returns what was considered for a decision. */
+  /** Explains a decision by listing the rules that were considered. */
   public static Explanation explain(AccessRequest request, Decision decision) {
     var considered = new ArrayList<Explanation.Considered>();
     request

@@ -88,7 +88,8 @@ public final class RequestRecorder {
   /**
    * Begins to record a request. Its thread must call {@link Running#end}.
    *
-   * @param isMonitoring true if the request only asks for the state of the store, and ends no rest
+   * @param isMonitoring true if the request only asks for the state of the store, and does not wake
+   *     an idle server
    */
   public Running begin(Exchange exchange, boolean isMonitoring) {
     return new Running(exchange, isMonitoring ? () -> {} : activity.begin());

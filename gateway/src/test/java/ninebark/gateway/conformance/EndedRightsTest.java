@@ -143,7 +143,7 @@ class EndedRightsTest {
     assertThat(root.put(bucket + "?policy", policy(deny)).outcome()).isEqualTo("204");
   }
 
-  /** Returns what ends the user's right to an action, and lets time pass. */
+  /** Returns a task that ends the user's right to an action and lets time pass. */
   private Runnable prepare(End end, String action) {
     if (end == End.TIME_CONDITION) {
       var condition =

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HttpsTest {
   private static final byte[] BODY = new byte[3_000_000];
 
-  /** Time for which a slow client or server rests, again and again. */
+  /** Time for which a slow client or server pauses, again and again. */
   private static final Duration PAUSE = Duration.ofNanos(500_000);
 
   /** No test here is about timeouts, so none may expire on a busy machine. */

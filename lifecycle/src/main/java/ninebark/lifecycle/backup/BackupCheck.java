@@ -48,7 +48,7 @@ final class BackupCheck {
   /** Reads of lost data report it again and again, which must not keep the checks running. */
   private static final Duration INTERVAL_AFTER_DAMAGE = Duration.ofHours(1);
 
-  /** A cursor that has rested for so long is not that of a check at another gateway. */
+  /** A cursor that has not moved for so long is not that of a check at another gateway. */
   private static final Duration CURSOR_ABANDONED = Duration.ofMinutes(10);
 
   /** A check that neither reads all packs nor extends the locks verifies about so many locks. */

@@ -322,7 +322,7 @@ record BackupState(
                 url, Optional.empty(), Optional.empty(), 0, Optional.empty(), Optional.empty()));
   }
 
-  /** Returns the time before which the archive has all changes, of which a rest brings none. */
+  /** Returns the time before which the archive has all changes. An idle store has no new ones. */
   Optional<Instant> completeUntil(Written written, Instant now) {
     return written
         .completeUntil()

@@ -149,7 +149,9 @@ final class BackupWriter {
 
     private final Set<Instant> knownManifests = new HashSet<>();
 
-    /** During a rest the saved time stays valid, so an unchanged backup writes nothing. */
+    /**
+     * While the store is idle, the saved time stays valid, so an unchanged backup writes nothing.
+     */
     private final boolean wasCurrent;
 
     Round(BackupPlan plan, BackupState.Written before, Instant now) throws IOException {

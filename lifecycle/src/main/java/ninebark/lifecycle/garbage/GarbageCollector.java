@@ -289,7 +289,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
     long before = Math.min(due, hold.sinceMillis());
     var partitions = index.partitions();
     var counts = new LongAdder();
-    // A batch waits for a sync on each disk and for a commit, which other batches can share.
+    // A batch waits for an fsync on each disk and for a commit, which other batches can share.
     try (var work = new ParallelWork(Math.min(partitions.size(), PARTITIONS_AT_ONCE))) {
       for (var partition : partitions) {
         work.start(() -> counts.add(eraseGarbage(partition, before)));
@@ -474,10 +474,10 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Returns true if the process rests, or the index has had no command since the last housekeeping,
-   * whose own commands would keep the drives of the index awake. A failed upload leaves orphans
-   * without any command, so in a store that is used, housekeeping is still due once in each orphan
-   * age.
+   * Returns true if the process is idle, or the index has had no command since the last
+   * housekeeping, whose own commands would keep the drives of the index awake. A failed upload
+   * leaves orphans without any command, so in a store that is used, housekeeping is still due once
+   * in each orphan age.
    */
   private boolean isIdle() throws IOException {
     return index.activity().isResting()

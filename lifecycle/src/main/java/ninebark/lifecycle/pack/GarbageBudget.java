@@ -13,7 +13,7 @@ package ninebark.lifecycle.pack;
  * until the old packs are erased.
  */
 public final class GarbageBudget {
-  /** The budget of a store at rest, and of drives that are 90 % full. */
+  /** The budget of an idle store, and of drives that are 90 % full. */
   public static final double USUAL_SHARE = 0.09;
 
   private static final double MAX_SHARE = 0.22;

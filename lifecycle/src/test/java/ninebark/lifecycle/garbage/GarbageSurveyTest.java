@@ -34,7 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Plays random histories of downloads, deletions, snapshots, silent gateways and their restarts.
+ * A model-based test that runs random histories of downloads, deletions, snapshots, silent gateways
+ * and their restarts.
  */
 class GarbageSurveyTest {
   private static final ObjectKey KEY = new ObjectKey("key");

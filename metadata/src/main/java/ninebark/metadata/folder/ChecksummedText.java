@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A small text file with a checksum, replaced atomically and synced.
+ * A small text file with a checksum, replaced atomically and fsynced.
  *
  * <pre>
  * NAME VERSION

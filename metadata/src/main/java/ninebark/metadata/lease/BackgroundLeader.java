@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * refuses its commit.
  *
  * <p>Each renewal is an entry of the log, so nobody renews or requests the lease while the cluster
- * rests, and the holder keeps it. A holder that fails wakes the cluster, as any silent member does.
- * After a rest, the others give the holder the time of one lease to renew it.
+ * is idle, and the holder keeps it. A holder that fails wakes the cluster, as any silent member
+ * does. After an idle period, the others give the holder the time of one lease to renew it.
  *
  * <p>Threads: one of its own; {@link #isHeld} is safe for any.
  */
@@ -49,7 +49,10 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
   /** Rounds until an offer is repeated, because each interrupts the work. */
   private static final int ROUNDS_PER_OFFER = 100;
 
-  /** At rest, the pause is short, so that the holder renews its lease as soon as it wakes. */
+  /**
+   * In an idle cluster, the pause is short, so that the holder renews its lease as soon as it
+   * wakes.
+   */
   private static final Duration RESTING_PAUSE = Duration.ofMillis(200);
 
   private final UUID self = UUID.randomUUID();

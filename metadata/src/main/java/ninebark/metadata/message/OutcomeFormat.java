@@ -14,7 +14,7 @@ public final class OutcomeFormat {
 
   public sealed interface EntryOutcome {
     /**
-     * @param logNanos time at the leader until a majority of the replicas had synced the entry
+     * @param logNanos time at the leader until a majority of the replicas had fsynced the entry
      * @param applyNanos time in which the leader applied it
      */
     record Replies(List<Reply> replies, long logNanos, long applyNanos) implements EntryOutcome {}

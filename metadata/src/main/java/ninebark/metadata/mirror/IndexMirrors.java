@@ -57,7 +57,7 @@ import org.slf4j.event.Level;
 
 /**
  * Mirrors of a standalone replica on two or more disks with other devices. An entry is applied, and
- * so becomes visible and acknowledged, only after the replica's log and every mirror have synced
+ * so becomes visible and acknowledged, only after the replica's log and every mirror have fsynced
  * it. If the replica's folder is lost, damaged or outdated, the next start restores it from a
  * mirror.
  *
@@ -77,7 +77,7 @@ import org.slf4j.event.Level;
  * #abandon} ends both at once.
  *
  * <p>While no other device has a mirror, a disk on the replica's own device has one. Its entries
- * are written before they are applied, but synced only once a second. It gives way if space is
+ * are written before they are applied, but fsynced only once a second. It gives way if space is
  * short. If there are several disks on that device, the mirror and the replica are on different
  * disks: an operator may bring back the folder of one disk from an older state.
  *
@@ -645,7 +645,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     return unknown.stream().findFirst();
   }
 
-  /** Runs a round of a loop, which does not rest while a mirror or a set is on its way. */
+  /** Runs a round of a loop, which does not become idle while a mirror or a set is on its way. */
   Duration maintain(MirroredRows rows, boolean isWanted, BackgroundLoop caller) throws IOException {
     var pause = maintain(rows, isWanted);
     boolean isSettled = joining.isEmpty() && dropped.isEmpty() && witnesses.isSettled();
@@ -878,7 +878,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     }
   }
 
-  /** Returns when every mirror of the newest set has synced the entry. */
+  /** Returns when every mirror of the newest set has fsynced the entry. */
   public void require(long index, ByteBuffer content) throws IOException {
     add(index, content);
     for (var mirror : mirrors) {
@@ -1108,7 +1108,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   private void admit(Mirror mirror) throws IOException {
     try {
-      // Most entries are synced before the lock stops further ones.
+      // Most entries are fsynced before the lock stops further ones.
       mirror.await(lastAdded(), mirrorTimeout);
     } catch (InterruptedIOException stopping) {
       throw stopping;

@@ -90,7 +90,7 @@ public final class MemberMirrors implements Worker.Owner, AutoCloseable {
     mirrors.beginInGroup(disks, isOnlyReplica, rows.applied().index(), lastOwn, timeout);
   }
 
-  /** Returns when every mirror has synced a committed entry. */
+  /** Returns when every mirror has fsynced a committed entry. */
   public void require(long index, ByteBuffer content) throws IOException {
 
     var now = followed;

@@ -101,10 +101,10 @@ final class Mirror implements AutoCloseable {
   /** The greatest length of the replica's tables that the base and the log cover. */
   private final AtomicLong coveredBytes = new AtomicLong();
 
-  /** Time until the last entries must be synced, if they are not. Threads: the writer. */
+  /** Time until the last entries must be fsynced, if they are not. Threads: the writer. */
   private Optional<Duration> untilSync = Optional.empty();
 
-  /** Index of the last entry that was written, and synced unless there is a sync interval. */
+  /** Index of the last entry that was written, and fsynced unless there is an fsync interval. */
   private volatile long written;
 
   private volatile Optional<IOException> failure = Optional.empty();
@@ -117,8 +117,8 @@ final class Mirror implements AutoCloseable {
   /**
    * Starts to open a mirror, or to create one without a base. No caller waits for the device.
    *
-   * @param sharesDevice true if the disk is on the replica's own device. Then a sync of each entry
-   *     would only slow down the replica, because both are lost together
+   * @param sharesDevice true if the disk is on the replica's own device. Then an fsync of each
+   *     entry would only slow down the replica, because both are lost together
    * @param last index of the last entry that it has or that its first base will contain
    * @param isNew true if the folder may be missing or contain an outdated mirror
    */
@@ -205,7 +205,7 @@ final class Mirror implements AutoCloseable {
     }
   }
 
-  /** Returns the next entries, none if the last ones must be synced; empty when the log ends. */
+  /** Returns the next entries, none if the last ones must be fsynced; empty when the log ends. */
   private synchronized Optional<List<MirrorLog.Entry>> take() {
     long start = System.nanoTime();
     while (queue.isEmpty() && !closed && failure.isEmpty()) {
@@ -480,7 +480,7 @@ final class Mirror implements AutoCloseable {
     }
   }
 
-  /** Copies files and syncs them. Unchanged ones are linked, because tables are immutable. */
+  /** Copies files and fsyncs them. Unchanged ones are linked, because tables are immutable. */
   private static void copy(Path from, Path into, Optional<Path> before) throws IOException {
     try (var files = Files.newDirectoryStream(from)) {
       for (var file : files) {

@@ -36,9 +36,9 @@ import ninebark.storagenode.file.Folders;
  * the last entries are written again. An entry that differs from an earlier one with the same index
  * replaces it and all that followed, because the replica itself never had them.
  *
- * <p>Zeros are written ahead of the entries. A sync that also had to store a new length of the file
- * would take two to three times as long, because it waits for the file system's journal. A log that
- * is synced only from time to time needs none.
+ * <p>Zeros are written ahead of the entries. An fsync that also had to store a new length of the
+ * file would take two to three times as long, because it waits for the file system's journal. A log
+ * that is fsynced only from time to time needs none.
  */
 final class MirrorLog implements AutoCloseable {
   private static final int MAGIC = 0x4E426D6C;
@@ -77,10 +77,13 @@ final class MirrorLog implements AutoCloseable {
     void read(Entry entry) throws IOException;
   }
 
-  /** Entries are synced no later than this after they were written; zero syncs each one. */
+  /**
+   * Entries are fsynced no later than this after they were written; zero means an fsync for each
+   * entry.
+   */
   private final Duration syncInterval;
 
-  /** Time of the first write that is not synced yet. */
+  /** Time of the first write that is not fsynced yet. */
   private OptionalLong unsyncedSince = OptionalLong.empty();
 
   private MirrorLog(FileChannel file, Duration syncInterval) {
@@ -122,7 +125,7 @@ final class MirrorLog implements AutoCloseable {
     return Long.parseLong(file.getFileName().toString().substring(PREFIX.length()));
   }
 
-  /** Writes entries, syncs them if that is due, and returns their bytes. */
+  /** Writes entries, fsyncs them if that is due, and returns their bytes. */
   long append(List<Entry> entries) throws IOException {
     int size =
         entries.stream()
@@ -148,14 +151,14 @@ final class MirrorLog implements AutoCloseable {
     return size;
   }
 
-  /** Returns the time until entries must be synced; empty if all are. */
+  /** Returns the time until entries must be fsynced; empty if all are. */
   Optional<Duration> untilSync() {
     return unsyncedSince.isEmpty()
         ? Optional.empty()
         : Optional.of(syncInterval.minusNanos(System.nanoTime() - unsyncedSince.getAsLong()));
   }
 
-  /** Syncs the entries if the oldest one has waited for the interval. */
+  /** Fsyncs the entries if the oldest one has waited for the interval. */
   void syncIfDue() throws IOException {
     if (untilSync().filter(left -> !left.isPositive()).isPresent()) {
       file.force(false);

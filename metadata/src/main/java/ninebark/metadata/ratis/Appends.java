@@ -19,15 +19,15 @@ final class Appends {
 
   /**
    * Returns true while entries that may replace others are unsynced. Ratis still reports the old
-   * ones as synced, so as a leader it would count itself for entries that it has not written.
+   * ones as fsynced, so as a leader it would count itself for entries that it has not written.
    */
   boolean isReplacing() {
     return isReplacing;
   }
 
   /**
-   * @param isWriting true while entries are unsynced. If they replace others, Ratis takes them for
-   *     synced, and would commit them
+   * @param isWriting true while entries are unsynced. If they replace others, Ratis assumes that
+   *     they are fsynced, and would commit them
    */
   CompletableFuture<AppendEntriesReplyProto> heartbeat(
       AppendEntriesRequestProto request, boolean isWriting) throws IOException {

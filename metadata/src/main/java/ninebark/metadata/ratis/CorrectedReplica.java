@@ -27,7 +27,7 @@ import org.apache.ratis.util.function.CheckedSupplier;
  * <p>It passes their requests to Ratis one at a time. Ratis checks a leader's term and appends its
  * entries in two steps. In between, the replica could vote for a candidate that lacks the entries,
  * while its acknowledgement would let the old leader commit them. The lock is not held while
- * entries are synced.
+ * entries are fsynced.
  *
  * <p>Threads: safe; requests block the threads of gRPC.
  */
@@ -50,7 +50,7 @@ public final class CorrectedReplica {
   /** Held while Ratis handles a request. */
   private final Semaphore turn = new Semaphore(1, true);
 
-  /** Held from a request that changes the log until that change is synced. It is taken first. */
+  /** Held from a request that changes the log until that change is fsynced. It is taken first. */
   private final Semaphore writing = new Semaphore(1, true);
 
   /** Completes when no earlier heartbeat can commit entries any more. Guarded by {@link #turn}. */

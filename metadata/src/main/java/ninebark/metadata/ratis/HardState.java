@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  * Raft's hard state (term and vote), stored so that it survives a power failure, and its loss is
  * detected.
  *
- * <p>Ratis renames its {@code raft-meta} into place without syncing the folder. After a power
+ * <p>Ratis renames its {@code raft-meta} into place without fsyncing the folder. After a power
  * failure the previous file can be back: the replica could then vote twice in one term, and two
- * leaders could acknowledge conflicting changes. Therefore a copy with a checksum is synced before
+ * leaders could acknowledge conflicting changes. Therefore a copy with a checksum is fsynced before
  * any message that depends on a term or vote leaves the process. That copy has the last word on
  * each vote, and a damaged or outdated {@code raft-meta} is restored from it at the start.
  *
@@ -182,7 +182,7 @@ public final class HardState {
     }
   }
 
-  /** Writes the file as Ratis does, but syncs it and its folder. */
+  /** Writes the file as Ratis does, but fsyncs it and its folder. */
   private void write(Saved saved) throws IOException {
     PinnedFolder.createDirectories(ratisFile.getParent());
     var temporary = ratisFile.resolveSibling("raft-meta.new");

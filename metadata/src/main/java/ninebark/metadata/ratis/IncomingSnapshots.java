@@ -15,7 +15,7 @@ import org.apache.ratis.util.LifeCycle;
  * Passes the chunks of snapshots to one replica.
  *
  * <p>With the last chunk, Ratis discards its log and acknowledges the snapshot, although none of
- * the files is synced. It also adopts the voters that each chunk names, even those of a deposed
+ * the files is fsynced. It also adopts the voters that each chunk names, even those of a deposed
  * leader. So this class passes on only the files at first. When they are complete, it sends the
  * voters in an empty chunk, makes the snapshot durable, and then sends an empty last chunk.
  *
@@ -112,7 +112,7 @@ public final class IncomingSnapshots {
     return folder.resolve("snapshot-" + transfer);
   }
 
-  /** Syncs each file when it is complete, because the leader would not wait for all at once. */
+  /** Fsyncs each file when it is complete, because the leader would not wait for all at once. */
   private void syncFiles(SnapshotChunkProto chunk) throws IOException {
     for (var file : chunk.getFileChunksList()) {
       if (file.getDone()) {

@@ -187,7 +187,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
 
   private volatile Optional<Instant> newest = Optional.empty();
 
-  /** True while the worker rests because the newest snapshot lacks nothing. */
+  /** True while the worker is idle because the newest snapshot lacks nothing. */
   private volatile boolean isRestingCurrent;
 
   /**

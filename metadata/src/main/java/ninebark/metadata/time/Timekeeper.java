@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * all machines, and finds the machines whose clocks are wrong.
  *
  * <p>Each log entry of the process carries the readings of its clock, and the state machine derives
- * the store's time from them. So this class writes only if the index is idle. A resting store
- * records its time only when the clocks jump, and when it stops.
+ * the store's time from them. So this class writes only if the index gets no other entries. An idle
+ * store records its time only when the clocks jump, and when it stops.
  *
  * <p>Threads: one of its own; all methods are safe for any.
  */
@@ -265,7 +265,7 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
 
   /**
    * Records the time, so that the idle hours do not count as downtime. A member does so only after
-   * a rest, because it may have to wait for machines that stop too.
+   * an idle period, because it may have to wait for machines that stop too.
    */
   @Override
   public void close() {

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Plays all sequences of three starts with every subset of the drives, through the real {@link
+ * Runs all sequences of three starts with every subset of the drives, through the real {@link
  * StartDecision} and {@link SetChanges}. Each server writes, and then stops or is killed. It may
  * also meet a fault: a crash after any write of a change of the set, or the loss of any drives
  * while it runs. No server may lack an acknowledged write, and one with all drives must start.

@@ -58,7 +58,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Shows the faults of Ratis that this package corrects, without any correction. The test plays the
+ * Shows the bugs in Ratis that this package corrects, without any correction. The test plays the
  * peers b, c and d of the replica a. Each method asserts the faulty behaviour, so it fails with the
  * release of Ratis that makes its correction unnecessary.
  */
@@ -74,7 +74,7 @@ class PlainRatisTest {
   private RaftServer server;
   private RaftServer.Division replica;
 
-  /** Lets a test hold up the log's syncs and the loading of a snapshot. */
+  /** Lets a test hold up the log's fsyncs and the loading of a snapshot. */
   private static final class HeldStateMachine extends BaseStateMachine {
     final CompletableFuture<Void> release = new CompletableFuture<>();
     volatile boolean isDriveHeld;

@@ -252,7 +252,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     return !now.isBefore(since.plus(time)) || StoreTime.isInFuture(since, now);
   }
 
-  /** Checks the next page if a pass is due or running; returns how long to rest. */
+  /** Checks the next page if a pass is due or running; returns how long to pause. */
   Duration runOnce() throws IOException, InterruptedException {
     noteEvents();
     var now = clock.instant();

@@ -46,7 +46,7 @@ final class ShardMover {
   private static final Logger LOG = LoggerFactory.getLogger(ShardMover.class);
   private static final int PAGE = 200;
 
-  /** Shards of a move that are moved at once: they share the syncs of their disk. */
+  /** Shards of a move that are moved at once: they share the fsyncs of their disk. */
   private static final int AT_ONCE = 8;
 
   /** Limit of their bytes. So the shards of packs are read one by one, each with one seek. */

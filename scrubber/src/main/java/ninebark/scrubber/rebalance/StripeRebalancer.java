@@ -272,7 +272,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
     private long seen;
     private volatile long workingSinceNanos;
 
-    /** The writers of several packs rest one after the other. */
+    /** The writers of several packs pause one after the other. */
     private final ReentrantLock resting = new ReentrantLock();
 
     private final AtomicLong moved = new AtomicLong();

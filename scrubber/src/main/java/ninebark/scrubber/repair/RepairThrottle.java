@@ -6,15 +6,15 @@ import ninebark.scrubber.throttle.Parallelism;
 import ninebark.storagenode.PlacementGroup;
 
 /**
- * Limits the share of the disks that repairs take, with slots that rest between repairs.
+ * Limits the share of the disks that repairs take, with slots that pause between repairs.
  *
  * <p>A repair moves bytes as fast as the disks allow. After a repair that took time T with a share
- * s, its slot rests for {@code T * (1 - s) / s}, so all slots together take the share s of the
- * disks. T grows when clients use the disks, and so does the rest. No slot rests while clients are
- * idle.
+ * s, its slot pauses for {@code T * (1 - s) / s}, so all slots together take the share s of the
+ * disks. T grows when clients use the disks, and so does the pause. No slot pauses while clients
+ * are idle.
  *
  * <p>Only a stripe that lacks a single shard and can lose another yields in this way. All others
- * have the share 1, and also take slots that rest. The nines count on that ({@link
+ * have the share 1, and also take slots that are pausing. The nines count on that ({@link
  * ninebark.storagenode.planner.MissingTime}). A rebuild with only one parity shard left gets a
  * third more than s, because the nines of such a code have no other margin for aged drives.
  *
@@ -23,7 +23,7 @@ import ninebark.storagenode.PlacementGroup;
 final class RepairThrottle {
   /**
    * Two batches keep the disks busy, because one reads while the other writes. More slots must
-   * therefore rest for longer to leave the same share to clients.
+   * therefore pause for longer to leave the same share to clients.
    */
   private static final int SATURATING_BATCHES = 2;
 
@@ -34,7 +34,7 @@ final class RepairThrottle {
   private long totalPausedNanos;
 
   /**
-   * The length of the pause that began when the last repair ended, if all slots were resting then.
+   * The length of the pause that began when the last repair ended, if all slots were pausing then.
    */
   private long pauseNanos;
 
@@ -60,7 +60,7 @@ final class RepairThrottle {
     return taken < slotCount;
   }
 
-  /** Returns the total time in which no repair ran because all slots rested. */
+  /** Returns the total time in which no repair ran because all slots were pausing. */
   long pausedNanos() {
     return totalPausedNanos;
   }
@@ -90,7 +90,9 @@ final class RepairThrottle {
     pauseNanos = running == 0 && !hasSlot(true, nowNanos) ? nextSlotNanos(nowNanos) : 0;
   }
 
-  /** Returns the time until the next slot has rested, {@code Long.MAX_VALUE} if none rests. */
+  /**
+   * Returns the time until the next slot ends its pause, {@code Long.MAX_VALUE} if none is pausing.
+   */
   long nextSlotNanos(long nowNanos) {
     removeRested(nowNanos);
     return restsUntil.isEmpty() ? Long.MAX_VALUE : restsUntil.peek() - nowNanos;

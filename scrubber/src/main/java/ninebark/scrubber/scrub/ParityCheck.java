@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * and still contradict the others. Each node reads its own shards and returns a signature of eight
  * bytes for each, and only the {@link StripeSignatures} are compared.
  *
- * <p>Such a shard comes from a fault in memory or in the code while it was written. So a pass
- * compares every stripe that is new since the previous pass, and only one in {@link
+ * <p>Such a shard comes from a bug, or from a memory fault while it was written. So a pass compares
+ * every stripe that is new since the previous pass, and only one in {@link
  * ScrubConfig#PARITY_PARTS} of the older stripes. One parity shard of each stripe triggers the
  * comparison when its disk's scrub reaches it. The check therefore needs no cursor, schedule or
  * rate of its own, and does not read the index.

@@ -272,7 +272,7 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
       boolean isDue = true;
       while (!control.isClosed()) {
         addScrubs().forEach(Thread::start);
-        // At rest, running passes are saved only once an hour.
+        // In an idle store, running passes are saved only once an hour.
         if (isDue
             || !isCurrent
             || !control.isBackgroundLeader()

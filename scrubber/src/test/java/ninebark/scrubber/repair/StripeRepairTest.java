@@ -219,7 +219,7 @@ class StripeRepairTest {
     assertThat(repair().run(plan)).isEqualTo(new RepairOutcome.Unreferenced());
   }
 
-  /** Found by the simulation: such a rest kept its group incomplete, and a drain waiting. */
+  /** Found by the simulation: such a leftover kept its group incomplete, and a drain waiting. */
   @Test
   void the_damaged_rest_of_an_unreferenced_stripe_is_erased() throws Exception {
     for (boolean hasLabel : new boolean[] {true, false}) {

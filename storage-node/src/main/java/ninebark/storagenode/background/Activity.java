@@ -15,8 +15,8 @@ import java.util.concurrent.locks.LockSupport;
  * there is.
  *
  * <p>A process is <em>awake</em> while it has demand, such as a request or a repair, and for {@link
- * #SETTLING_TIME} afterwards. Its workers then run at their own intervals. Otherwise it
- * <em>rests</em>, and a worker runs a round only after a change, at a due time that it has named,
+ * #SETTLING_TIME} afterwards. Its workers then run at their own intervals. Otherwise it is
+ * <em>idle</em>, and a worker runs a round only after a change, at a due time that it has named,
  * and in the hourly check, which all workers share.
  *
  * <p>A worker does not say which changes concern it, so it cannot forget one. The few entrances of
@@ -29,10 +29,13 @@ public final class Activity {
   /** Longer than the timeouts after which a request's drive or peer counts as failed. */
   public static final Duration SETTLING_TIME = Duration.ofMinutes(1);
 
-  /** The time between two checks of a resting process, which find faults that send no signal. */
+  /** The time between two checks of an idle process, which find faults that send no signal. */
   public static final Duration CHECK_INTERVAL = Duration.ofHours(1);
 
-  /** The time between two questions to a peer at rest. Such questions touch no drive. */
+  /**
+   * The time between two questions to a peer while the process is idle. Such questions touch no
+   * drive.
+   */
   public static final Duration PEER_INTERVAL = Duration.ofSeconds(30);
 
   private final long startNanos = System.nanoTime();
@@ -44,7 +47,7 @@ public final class Activity {
   private volatile Optional<Rest> lastRest = Optional.empty();
   private volatile boolean letsDrivesSleep;
 
-  /** The time from the last demand before a rest to the demand that has ended it. */
+  /** The time from the last demand before an idle period to the demand that has ended it. */
   private record Rest(long fromNanos, long untilNanos) {}
 
   /** Work in progress, which keeps the process awake. It must be closed exactly once. */
@@ -62,7 +65,7 @@ public final class Activity {
     this.settlingTime = settlingTime;
   }
 
-  /** Returns an activity that never rests, for parts that run outside a server. */
+  /** Returns an activity that is never idle, for parts that run outside a server. */
   public static Activity constant() {
     var activity = new Activity();
     var _ = activity.begin();
@@ -99,7 +102,7 @@ public final class Activity {
     noteChange();
   }
 
-  /** Returns the time until the process rests, unless it gets further demand. */
+  /** Returns the time until the process becomes idle, unless it gets further demand. */
   public Duration awakeTime() {
     long ageNanos = demandCount.get() > 0 ? 0 : elapsedNanos() - lastDemandNanos.get();
     return Duration.ofNanos(Math.max(0, settlingTime.toNanos() - ageNanos));
@@ -117,7 +120,10 @@ public final class Activity {
     return demandCount.get() == 0 && awakeTime().isZero();
   }
 
-  /** Sets whether the owner wants the drives left alone at rest, before the workers start. */
+  /**
+   * Sets whether the owner wants the drives left alone while the process is idle, before the
+   * workers start.
+   */
   public void letDrivesSleep(boolean maySleep) {
     letsDrivesSleep = maySleep;
   }
@@ -126,7 +132,7 @@ public final class Activity {
     return letsDrivesSleep;
   }
 
-  /** Returns true if the process rests, and its drives may have spun down. */
+  /** Returns true if the process is idle, and its drives may have spun down. */
   public boolean isAsleep() {
     return letsDrivesSleep && isResting();
   }
@@ -141,9 +147,9 @@ public final class Activity {
 
   /**
    * Returns for how long something that was up to date a while ago may have been outdated. Clients
-   * change nothing during a rest, so the time until the end of that rest does not count.
+   * change nothing during an idle period, so the time until the end of that period does not count.
    *
-   * @return zero if the process rests, and has had no demand within this age
+   * @return zero if the process is idle, and has had no demand within this age
    */
   public Duration withoutRest(Duration age) {
     long now = elapsedNanos();

@@ -10,9 +10,9 @@ import org.slf4j.LoggerFactory;
  * Repeats a background task, with pauses in between, until it is closed. A failed or interrupted
  * round is logged and ends neither the process nor the loop.
  *
- * <p>Each round is followed by its pause. If the process {@linkplain Activity rests}, the loop then
- * waits for a change, for a due time, or for the hourly check. A failed round is retried in any
- * case.
+ * <p>Each round is followed by its pause. If the process is {@linkplain Activity idle}, the loop
+ * then waits for a change, for a due time, or for the hourly check. A failed round is retried in
+ * any case.
  *
  * <p>Threads: all rounds run on one virtual thread, which {@link #close} interrupts.
  */
@@ -55,7 +55,10 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
         Thread.ofVirtual().name(name).unstarted(() -> rounds.supervise(failureDelay, this::loop));
   }
 
-  /** Starts a loop that tidies up once the process has come to rest, and after its work at rest. */
+  /**
+   * Starts a loop that tidies up once the process has become idle, and after any work that it does
+   * while idle.
+   */
   public static BackgroundLoop atRest(String name, Activity process, Runnable task) {
     var loop =
         new BackgroundLoop(
@@ -83,8 +86,8 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
   }
 
   /**
-   * Asks for a round after this time even if the process rests. The request shortens no pause, and
-   * the next round must repeat it if it still applies. Threads: any.
+   * Asks for a round after this time even if the process is idle. The request shortens no pause,
+   * and the next round must repeat it if it still applies. Threads: any.
    *
    * @return the same time, so that a round with unfinished work can return it as its pause
    */

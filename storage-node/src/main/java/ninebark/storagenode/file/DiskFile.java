@@ -61,7 +61,7 @@ public interface DiskFile extends Closeable {
    */
   boolean punchHole(long from, long to) throws IOException;
 
-  /** Syncs the file. After a failure, the state of all unsynced bytes is unknown. */
+  /** Fsyncs the file. After a failure, the state of all unsynced bytes is unknown. */
   void force() throws IOException;
 
   long length() throws IOException;

@@ -7,8 +7,8 @@ import java.util.List;
 /**
  * The files of one disk. Names are relative, with {@code /} between folder and file.
  *
- * <p>Nothing is durable before it is synced: {@link DiskFile#force} syncs a file's content, {@link
- * #syncFolder} its name.
+ * <p>Nothing is durable before it is fsynced: {@link DiskFile#force} fsyncs a file's content,
+ * {@link #syncFolder} its name.
  *
  * <p>Threads: safe for any number.
  */
@@ -45,7 +45,7 @@ public interface DiskFiles {
 
   void rename(String from, String to) throws IOException;
 
-  /** Syncs the names in a folder; {@code ""} is the disk's own folder. */
+  /** Fsyncs the names in a folder; {@code ""} is the disk's own folder. */
   void syncFolder(String folder) throws IOException;
 
   /**
@@ -76,7 +76,7 @@ public interface DiskFiles {
     return false;
   }
 
-  /** Waits until the free space reflects all synced writes and deletions, which Btrfs delays. */
+  /** Waits until the free space reflects all fsynced writes and deletions, which Btrfs delays. */
   default void updateFreeSpace() {}
 
   long capacityBytes() throws IOException;

@@ -68,8 +68,8 @@ public final class FileBlocks {
   private FileBlocks() {}
 
   /**
-   * Allocates a range in advance, so that a sync neither searches for space nor updates the file's
-   * length. Only a lack of space is a failure, because appends can also extend the file.
+   * Allocates a range in advance, so that an fsync neither searches for space nor updates the
+   * file's length. Only a lack of space is a failure, because appends can also extend the file.
    */
   static void allocate(Path path, long from, long to) throws IOException {
     int error = fallocate(path, 0, from, to);

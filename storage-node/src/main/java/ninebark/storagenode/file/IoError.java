@@ -78,7 +78,7 @@ public enum IoError {
     };
   }
 
-  /** An operation that shows whether a drive works, such as a small synced write. */
+  /** An operation that shows whether a drive works, such as a small fsynced write. */
   public interface Probe {
     void run() throws IOException;
   }

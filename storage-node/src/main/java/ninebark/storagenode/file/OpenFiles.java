@@ -204,7 +204,7 @@ final class OpenFiles {
         closeCached();
         closeChannel();
       } catch (IOException failure) {
-        // The content was synced before the file was released.
+        // The content was fsynced before the file was released.
         LOG.debug("{}: could not be closed", path, failure);
       }
     }

@@ -214,7 +214,7 @@ final class RealDiskFile implements DiskFile {
   /**
    * Returns false if the bytes must be written through the page cache instead. Some file systems,
    * such as mergerfs, open a file for direct writes and then refuse them. If the drive is at fault,
-   * the second write or its sync reports that.
+   * the second write or its fsync reports that.
    */
   private boolean writeDirect(ByteBuffer from, long position) throws IOException {
     try {

@@ -137,7 +137,7 @@ public final class RealDiskFiles implements DiskFiles {
 
   @Override
   public void syncFolder(String folder) throws IOException {
-    // On Linux a folder opened for reading can be synced.
+    // On Linux a folder opened for reading can be fsynced.
     try (var channel = FileChannel.open(root.resolve(folder), StandardOpenOption.READ)) {
       channel.force(true);
     }
@@ -191,7 +191,7 @@ public final class RealDiskFiles implements DiskFiles {
       try {
         file.close();
       } catch (IOException failure) {
-        // The system frees the descriptor even then, and acknowledged bytes were synced before.
+        // The system frees the descriptor even then, and acknowledged bytes were fsynced before.
         LOG.debug("{}: a file could not be closed", root, failure);
       }
     }

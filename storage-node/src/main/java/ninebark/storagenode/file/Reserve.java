@@ -58,7 +58,9 @@ public final class Reserve {
     this.pieceBytes = pieceBytes;
   }
 
-  /** Returns what is so short that only the reserve is left. It writes nothing. */
+  /**
+   * Returns the resource (bytes or inodes) of which only the reserve is left. It writes nothing.
+   */
   public Optional<Shortage> shortage() {
     return pieceCount == 0 ? Optional.empty() : measure().or(() -> met);
   }

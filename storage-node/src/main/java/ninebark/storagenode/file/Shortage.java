@@ -59,8 +59,8 @@ public enum Shortage {
   }
 
   /**
-   * Returns what the file system of a folder has less of than is needed. It writes nothing. A
-   * folder that is missing has no shortage.
+   * Returns the resource (bytes or inodes) that the file system of a folder lacks. It writes
+   * nothing. A folder that is missing has no shortage.
    */
   static Optional<Shortage> measure(Path folder, long neededBytes, int neededInodes) {
     var file = folder.toFile();

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds folders whose devices neither complete nor refuse a small synced write.
+ * Finds folders whose devices neither complete nor refuse a small fsynced write.
  *
  * <p>A thread that waits for a device cannot be stopped, and may outlive the store that started it.
  * So the probes belong to the process, and each folder has at most one.
@@ -50,7 +50,7 @@ public final class StalledDevices {
 
   private StalledDevices() {}
 
-  /** Makes a small synced write in the folder of a disk or replica, however long that takes. */
+  /** Makes a small fsynced write in the folder of a disk or replica, however long that takes. */
   public static void probe(Path folder) throws IOException {
     // Other folders than disks and indexes may have to stay empty.
     if (Files.exists(folder.resolve("identity"))) {

@@ -80,7 +80,7 @@ public record StripeSpread(List<Holder> holders, int spareShards) {
     return holders.stream().map(holder -> holder.drive.az()).distinct().toList();
   }
 
-  /** Returns what the loss of an AZ leaves. */
+  /** Returns the spread that remains after the loss of an AZ. */
   public StripeSpread without(String az) {
     var isLost =
         holders.stream().collect(Collectors.partitioningBy(one -> one.drive.az().equals(az)));

@@ -38,7 +38,7 @@ public record RebuildRate(
   private static final double SHARE_OF_ALL_DRIVES = 0.65;
 
   /**
-   * The rate of a hard disk that shares a rebuild with many others. It needs a seek or a sync for
+   * The rate of a hard disk that shares a rebuild with many others. It needs a seek or an fsync for
    * each shard, and leaves half of its time to clients.
    */
   private static final double SHARING_HDD_BYTES_PER_SECOND = 60e6;

@@ -31,7 +31,7 @@ final class Compaction {
   /** Shorter than the time after which a drive spins down, so that none is woken for this. */
   private static final Duration QUIET_TIME = Duration.ofSeconds(10);
 
-  /** The bytes whose copies share a sync. */
+  /** The bytes whose copies share an fsync. */
   private static final int STEP_BYTES = 4 << 20;
 
   private final String description;

@@ -7,7 +7,7 @@ import ninebark.storagenode.file.DiskFile;
  * The container that is open for appending.
  *
  * <p>Threads: any read; the disk's writer appends. Invariant: everything below {@link #end} is
- * synced.
+ * fsynced.
  */
 final class Container {
   final int number;

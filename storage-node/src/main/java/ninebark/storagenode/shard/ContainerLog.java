@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The containers of a disk, one of which is open for appending. Records are written, synced,
+ * The containers of a disk, one of which is open for appending. Records are written, fsynced,
  * indexed and acknowledged in this order, all waiting records together.
  *
  * <p>A container is <em>open</em> until it is full or a write fails, and <em>sealed</em> from then
@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code FULL} begins when the free space has shrunk to the reserve, or in a shortage.
  *       Erasures may still use the reserve. {@link #checkSpace} returns to {@code UP} when there is
  *       room again.
- *   <li>{@code SUSPECT} begins when a write or sync fails, and refuses all records. A successful
+ *   <li>{@code SUSPECT} begins when a write or fsync fails, and refuses all records. A successful
  *       {@link #probe} returns to {@code UP} with a new container. If the shard index has failed,
  *       it may lack durable records, so only {@linkplain #needsReopening reopening} the disk helps,
  *       which replays them. A disk on a read-only file system begins in this state, and is reopened
@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>Threads: the disk's writer, unless stated otherwise. Invariant: the index never points to
- * unsynced records; a container whose write or sync failed is never appended to again.
+ * unsynced records; a container whose write or fsync failed is never appended to again.
  */
 final class ContainerLog {
   private static final Logger LOG = LoggerFactory.getLogger(ContainerLog.class);
@@ -225,7 +225,7 @@ final class ContainerLog {
     }
   }
 
-  /** Replaces ascending regions that hold nothing needed by fillers, and syncs their container. */
+  /** Replaces ascending regions that hold nothing needed by fillers, and fsyncs their container. */
   void fill(int number, List<ContainerScan.Gap> regions) throws IOException {
     if (!regions.isEmpty()) {
       flushIndexUpTo(new LogPosition(number, regions.getLast().to()));
@@ -242,7 +242,7 @@ final class ContainerLog {
     }
   }
 
-  /** Syncs a container. On another thread, this could swallow the error of a commit's sync. */
+  /** Fsyncs a container. On another thread, this could swallow the error of a commit's fsync. */
   void sync(int number) throws IOException {
     fill(number, List.of());
   }
@@ -354,7 +354,7 @@ final class ContainerLog {
             yield true;
           }
           case ContainerFormat.HeaderCheck.Blank() -> {
-            // A crash between creating the file and its first sync has this effect, and so has
+            // A crash between creating the file and its first fsync has this effect, and so has
             // damage.
             if (isIndexed) {
               reportDamage(name + " has an erased header; its records are used");
@@ -392,7 +392,7 @@ final class ContainerLog {
     boolean isTrimmed = last && scan.damage().isEmpty() && !files.isLockedReadOnly();
     boolean staysOpen = isTrimmed && scan.end() < config.containerBytes();
     if (isTrimmed) {
-      // The bytes read may have been in the page cache only. They must be synced now, because the
+      // The bytes read may have been in the page cache only. They must be fsynced now, because the
       // next record header declares them durable.
       file.truncate(scan.end());
       for (var gap : scan.torn()) {
@@ -480,7 +480,7 @@ final class ContainerLog {
     }
   }
 
-  /** Records that share one sync. */
+  /** Records that share one fsync. */
   private final class Commit {
     private final List<ByteBuffer> buffers = new ArrayList<>();
     private final List<WriteRequest.Completion> completions = new ArrayList<>();
@@ -680,7 +680,7 @@ final class ContainerLog {
       } catch (IOException failure) {
         var full = full(failure);
         if (full.isPresent()) {
-          // Nothing was synced, and the next commit overwrites the partial records.
+          // Nothing was fsynced, and the next commit overwrites the partial records.
           state = DiskState.FULL;
           fail(full.get());
         } else {

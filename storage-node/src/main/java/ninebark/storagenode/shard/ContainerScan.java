@@ -14,7 +14,7 @@ import ninebark.storagenode.file.DiskFile;
  *
  * <p>An unreadable record is either damaged or <em>torn</em>: part of the last commit, which was
  * never acknowledged. Each record header states the offset up to which the container had been
- * synced before. Everything below the highest of these offsets was acknowledged, so an unreadable
+ * fsynced before. Everything below the highest of these offsets was acknowledged, so an unreadable
  * record there is damaged and kept. An unreadable record above it is torn, unless the drive has a
  * bad sector there.
  *
@@ -45,9 +45,9 @@ record ContainerScan(
 
   /**
    * @param from the start of a record
-   * @param acknowledged an offset below which everything was synced
-   * @param sealed true if a later container exists. All of this container was then synced, unless a
-   *     sync failed, so unreadable records are damaged
+   * @param acknowledged an offset below which everything was fsynced
+   * @param sealed true if a later container exists. All of this container was then fsynced, unless
+   *     an fsync failed, so unreadable records are damaged
    */
   static ContainerScan scan(
       SalvagedFile file, int number, long from, long acknowledged, boolean sealed)

@@ -28,7 +28,7 @@ final class DeviceMonitor {
   /** A device that does not respond for this long counts as offline. */
   static final Duration OFFLINE_AFTER = Duration.ofSeconds(30);
 
-  /** A disk without writes for this long gets a probe, unless its process rests. */
+  /** A disk without writes for this long gets a probe, unless its process is idle. */
   static final Duration PROBE_INTERVAL = Duration.ofSeconds(10);
 
   /** A slow write is soon followed by a probe, which shows whether the device is still slow. */
@@ -201,7 +201,7 @@ final class DeviceMonitor {
     return stallCount.get();
   }
 
-  /** Called when the writer has synced its writes. */
+  /** Called when the writer has fsynced its writes. */
   void wroteFor(long took) {
     recentWrites[writeCount++ % RECENT_WRITE_COUNT] = took;
     long least = Long.MAX_VALUE;
@@ -229,7 +229,9 @@ final class DeviceMonitor {
     return spinUpTime.isPositive();
   }
 
-  /** Returns the time since the device has last completed a synced write, or since the opening. */
+  /**
+   * Returns the time since the device has last completed an fsynced write, or since the opening.
+   */
   Duration sinceLastWrite() {
     return Duration.ofNanos(nanos.getAsLong() - lastWriteEnd);
   }
@@ -249,7 +251,7 @@ final class DeviceMonitor {
         : !maySleep() && idleNanos >= PROBE_INTERVAL.toNanos();
   }
 
-  /** Writes and syncs a block of test data. Writer only. */
+  /** Writes and fsyncs a block of test data. Writer only. */
   void probe() throws IOException {
     long start = nanos.getAsLong();
     hasUnexplainedError = false;

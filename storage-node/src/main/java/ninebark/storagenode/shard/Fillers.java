@@ -15,9 +15,9 @@ import ninebark.storagenode.shard.ContainerScan.Gap;
  *
  * <p>A power cut must leave either the old records or the filler, but a drive writes only a single
  * sector atomically. Where the header would lie in two sectors, the run therefore gets two fillers:
- * an empty one, and one for the rest, whose header lies in the second sector. That sector is synced
- * first. So at worst the empty filler is unreadable, and no shard or tombstone fits into so short a
- * gap.
+ * an empty one, and one for the rest, whose header lies in the second sector. That sector is
+ * fsynced first. So at worst the empty filler is unreadable, and no shard or tombstone fits into so
+ * short a gap.
  */
 final class Fillers {
   /** The length of two headers. No record of a shard is shorter. */
@@ -25,7 +25,7 @@ final class Fillers {
 
   private Fillers() {}
 
-  /** Writes and syncs the fillers for some runs of a container. */
+  /** Writes and fsyncs the fillers for some runs of a container. */
   static void write(DiskFile file, int number, List<Gap> runs) throws IOException {
     for (var run : runs) {
       if (needsTwo(run)) {

@@ -162,7 +162,7 @@ final class LocalDisk implements AutoCloseable {
 
   private long seenStallCount;
 
-  /** True if the last round has left space to free, which goes on even if the process rests. */
+  /** True if the last round has left space to free, which goes on even if the process is idle. */
   private boolean hasWork;
 
   /**
@@ -285,7 +285,10 @@ final class LocalDisk implements AutoCloseable {
     }
   }
 
-  /** Wakes the process if the state has changed. The maintenance of a faulty disk never rests. */
+  /**
+   * Wakes the process if the state has changed. The maintenance of a faulty disk never becomes
+   * idle.
+   */
   private void reportState() {
     var now = store().map(ShardStore::state).orElse(DiskState.OFFLINE);
     if (isInOutage && now != DiskState.OFFLINE) {
@@ -369,8 +372,9 @@ final class LocalDisk implements AutoCloseable {
   }
 
   /**
-   * At rest, the first folder of a file system is probed for all of them, because each sync flushes
-   * the whole drive. A fault that it finds wakes the process, and then all disks are probed.
+   * In an idle process, the first folder of a file system is probed for all of them, because each
+   * fsync flushes the whole drive. A fault that it finds wakes the process, and then all disks are
+   * probed.
    */
   private boolean isProbedThroughPeer() {
     if (!activity.isResting() || drive.mountPoint().isEmpty()) {

@@ -716,7 +716,9 @@ public final class LocalDisks implements Disks {
     return find(diskFolders(dataFolder), cluster);
   }
 
-  /** Identifies the disks in some folders, and makes a synced write to each to see if it stalls. */
+  /**
+   * Identifies the disks in some folders, and makes an fsynced write to each to see if it stalls.
+   */
   private static Search find(List<Path> folders, UUID cluster) throws IOException {
     Map<DiskId, Found> found = new HashMap<>();
     var all = new Search(found, new TreeMap<>(), new HashMap<>());

@@ -243,7 +243,7 @@ final class Reclaimer {
       // These shards must be gone before their tombstones are.
       fill(number, dead.shardRuns());
     }
-    // After a failed sync, a filler that can be read may still not be on the drive.
+    // After a failed fsync, a filler that can be read may still not be on the drive.
     fill(number, dead.runs().stream().filter(run -> isRetry || !dead.isFiller(run)).toList());
     punch(number, file, row, dead.runs(), readsAll);
     failed.remove(number);
@@ -285,7 +285,7 @@ final class Reclaimer {
     return false;
   }
 
-  /** Syncs even without any run, because a killed process may have left unsynced fillers. */
+  /** Fsyncs even without any run, because a killed process may have left unsynced fillers. */
   private void fill(int number, List<Gap> runs) throws IOException {
     for (int from = 0; from == 0 || from < runs.size(); from += FILLERS_PER_SYNC) {
       var some = runs.subList(from, Math.min(runs.size(), from + FILLERS_PER_SYNC));

@@ -26,7 +26,7 @@ import ninebark.storagenode.file.DiskFile;
  *   8      4  number of the container the record was written to
  *  12      4  bytes of the body after the header (tombstone: 0)
  *  16      8  offset in the container that the record was written at
- *  24      8  durable before: all of the container below this offset had been synced
+ *  24      8  durable before: all of the container below this offset had been fsynced
  *             when the record was written
  *  32      8  stripe: creation time in milliseconds since 1970
  *  40      8  stripe: serial

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * threads.
  *
  * <p>The containers are authoritative, the index can be rebuilt from them. A shard is acknowledged
- * when its record is synced and indexed.
+ * when its record is fsynced and indexed.
  *
  * <p>Threads: see {@link ShardDisk}. Only the writer changes containers, statistics and the index.
  */
@@ -454,7 +454,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     return true;
   }
 
-  /** Makes a small synced write, unless the device has recently shown that it accepts writes. */
+  /** Makes a small fsynced write, unless the device has recently shown that it accepts writes. */
   void probeIfIdle() throws IOException {
     if (fileSystemFault.isEmpty() && device.isProbeDue()) {
       runOnWriter(log::probeIdle);
@@ -698,7 +698,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   }
 
   /**
-   * Performs requests with one sync. Returns or fails only when the writer no longer uses their
+   * Performs requests with one fsync. Returns or fails only when the writer no longer uses their
    * memory.
    */
   private void performAll(List<RequestMaker> makers) throws IOException {

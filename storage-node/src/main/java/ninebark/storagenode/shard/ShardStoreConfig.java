@@ -28,9 +28,9 @@ public record ShardStoreConfig(
    *
    * @param containerBytes a container is sealed when the next record would make it longer: short
    *     ones are deleted sooner, long ones are fewer files
-   * @param preallocationBytes blocks are allocated in steps of this size, so that a sync changes
+   * @param preallocationBytes blocks are allocated in steps of this size, so that an fsync changes
    *     neither the length of the file nor the allocation map each time
-   * @param commitBytes the most bytes of one sync; limits how long the first of them waits, and
+   * @param commitBytes the most bytes of one fsync; limits how long the first of them waits, and
    *     leaves room for a whole batch of a rebuild
    * @param replayBytes the list of shards is flushed after so many bytes, of which each record
    *     counts 128 KiB more, so that a start after a crash reads few records

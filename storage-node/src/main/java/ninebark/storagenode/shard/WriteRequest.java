@@ -85,7 +85,7 @@ sealed interface WriteRequest {
       begunNanos = nanos;
     }
 
-    /** Notes that the request is written, but not yet synced. */
+    /** Notes that the request is written, but not yet fsynced. */
     void release(long nanos) {
       writtenNanos = nanos;
       released.complete(null);

@@ -8,7 +8,7 @@ import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.WriteBatch;
 
 /**
- * Sends concurrent stripes of one shape to the same placement group, where they share their syncs.
+ * Sends concurrent stripes of one shape to the same placement group, where they share their fsyncs.
  *
  * <p>A batch has half of the stripes that were recently written at once. So a single client never
  * waits, and the other half goes on while the disks work.
@@ -78,7 +78,7 @@ final class StripeBatcher {
         current.orElse(chosen), new WriteBatch(id, size, dueNanos - now), joinedCount == size, now);
   }
 
-  /** Notes that a stripe is synced, or has failed. */
+  /** Notes that a stripe is fsynced, or has failed. */
   synchronized void leave(Ticket ticket) {
     writingCount--;
     if (ticket.isLast) {

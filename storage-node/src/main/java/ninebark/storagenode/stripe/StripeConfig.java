@@ -27,7 +27,7 @@ public record StripeConfig(
    * @param smallStripeBytes size of the buffer with which a writer begins; it takes a full one when
    *     the body turns out to be longer
    * @param pieceBytes the most bytes of a range that are read together
-   * @param writeTimeout time for syncing one shard; afterwards the stripe is written without it
+   * @param writeTimeout time for fsyncing one shard; afterwards the stripe is written without it
    * @param diskWait time that a write waits while too few disks accept shards: when an AZ fails,
    *     handoff disks replace its disks after a few seconds
    * @param readTimeout time for reading one shard; afterwards the reader reconstructs it

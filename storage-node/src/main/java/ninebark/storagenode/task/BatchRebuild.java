@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * their sources on each disk. They are computed in steps, and the disks load the sources of the
  * next step meanwhile. A step is short, because its sources must fit into the page cache of a small
  * server, and because clients wait behind them. The results are k times smaller, so they stay in
- * memory until the whole batch is written with one sync on each disk. The next batch reads during
+ * memory until the whole batch is written with one fsync on each disk. The next batch reads during
  * that write.
  *
  * <p>A shard that meets any obstacle is left out of the result. The caller then repairs its stripe

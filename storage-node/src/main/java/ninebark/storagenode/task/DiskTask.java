@@ -332,7 +332,7 @@ public sealed interface DiskTask<R extends DiskTask.Result> {
   @Since(4)
   record Rebuild(List<LostShard> shards) implements DiskTask<Rebuilt> {
     /**
-     * The most bytes of the new shards. A hard disk writes them in ten times the time of a sync.
+     * The most bytes of the new shards. A hard disk writes them in ten times the time of an fsync.
      */
     public static final int MAX_BYTES = 32 << 20;
 

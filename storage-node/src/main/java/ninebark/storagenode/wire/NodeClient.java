@@ -49,8 +49,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The client of one storage node: keeps connections to it and the last known status of its disks.
  *
- * <p>At rest, an unused connection is polled rarely. A change in the condition of a disk wakes the
- * process, and a node that cannot be reached keeps it awake.
+ * <p>In an idle process, an unused connection is polled rarely. A change in the condition of a disk
+ * wakes the process, and a node that cannot be reached keeps it awake.
  *
  * <p>Threads: safe for any number; a virtual thread maintains each connection.
  */
@@ -457,7 +457,10 @@ final class NodeClient implements AutoCloseable {
     }
   }
 
-  /** Returns what workers must react to. The free space also changes through other programs. */
+  /**
+   * Returns the conditions of the disks to whose changes workers must react. The free space also
+   * changes through other programs.
+   */
   private Set<List<?>> conditions() {
     return diskStatuses.values().stream()
         .<List<?>>map(

@@ -24,14 +24,14 @@ import ninebark.storagenode.ReadAhead;
  * A disk in memory that can lose power, fill up, fail and return damaged data.
  *
  * <p>A crash may lose any unsynced change: single sectors of 512 bytes of each write, single pages
- * of each hole and single file names, in any order. The changes of a failed sync never become
+ * of each hole and single file names, in any order. The changes of a failed fsync never become
  * durable.
  */
 public final class SimulatedFiles implements DiskFiles {
   private static final int SECTOR_BYTES = 512;
   private static final int PAGE_BYTES = 4096;
 
-  /** A change of a file that is not synced yet. */
+  /** A change of a file that is not fsynced yet. */
   private sealed interface Unsynced {
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     record Write(int offset, byte[] bytes) implements Unsynced {}
@@ -256,7 +256,7 @@ public final class SimulatedFiles implements DiskFiles {
     return names.values().stream().mapToInt(inode -> inode.badPages.cardinality()).sum();
   }
 
-  /** Makes every read, write and sync fail, as those of a dead drive do, or work again. */
+  /** Makes every read, write and fsync fail, as those of a dead drive do, or work again. */
   public synchronized void setFailing(boolean failing) {
     isFailing = failing;
   }

@@ -99,7 +99,7 @@ public final class SimulatedNodeDisk {
     running = Optional.of(disk);
   }
 
-  /** Cuts the power, which may lose everything that is not synced. The process must be dead. */
+  /** Cuts the power, which may lose everything that is not fsynced. The process must be dead. */
   public void losePower() {
     running = Optional.empty();
     var before = files;

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Cuts the power of all disks while large uploads write their packs. Unlike {@code kill -9}, that
- * loses or tears what was not synced. Stripes have 32 KiB here, so an upload has several packs.
+ * loses or tears what was not fsynced. Stripes have 32 KiB here, so an upload has several packs.
  */
 @Tag("gate")
 @Timeout(600)
@@ -66,7 +66,7 @@ class UploadPackCrashTest {
   /** Returns the number of uploads that were acknowledged before the power failed. */
   private int crashAt(int step, Random random) throws IOException {
     var map = createDisks(random);
-    // The disks are not in step, so some may have synced a pack that others have not begun.
+    // The disks are not in step, so some may have fsynced a pack that others have not begun.
     disks.values().forEach(disk -> disk.files.crashAfter(step + random.nextInt(3)));
     var acknowledged = new LinkedHashMap<List<Extent>, byte[]>();
     try (var store = open(map)) {

@@ -151,7 +151,8 @@ enum AlertRule {
   }
 
   /**
-   * Returns the facts in a finding of which the owner is told once.
+   * Returns the marks of a finding: the keys by which alerts are deduplicated, so that the owner is
+   * notified of each only once.
    *
    * <p>No open incident may hide another problem, so each finding has a mark of its own beside its
    * topic and level. A failed part keeps one mark through all its stages. Any other problem is

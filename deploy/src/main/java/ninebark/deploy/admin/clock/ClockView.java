@@ -83,7 +83,7 @@ record ClockView(
     return text.toString();
   }
 
-  /** Returns what follows if the operator confirms the clock. */
+  /** Describes the consequences of confirming the clock, for the operator. */
   String consequence() {
     return gap().isPositive()
         ? "%nIf you confirm the date, everything that is due in these %s happens now and for good:%nlocks end, lifecycle rules delete objects, and KMS keys that wait for deletion are destroyed.%n'ninebark lifecycle preview --bucket NAME' shows how much a bucket's rules would delete.%n"

@@ -374,7 +374,7 @@ public final class Plan {
   }
 
   /**
-   * The check sends one request at a time for each group that it works on, and rests in between.
+   * The check sends one request at a time for each group that it works on, and pauses in between.
    */
   public Pass consistencyCheck() {
     var load =

@@ -30,7 +30,7 @@ public record WorkCosts(
 
   private static final double ERASURE_ROWS = 2;
 
-  /** The stripes whose erasure shares one sync on each drive. */
+  /** The stripes whose erasure shares one fsync on each drive. */
   private static final double ERASED_AT_ONCE = 500;
 
   /** Returns true if an upload fills packs of its own at once, so that it is never re-encoded. */

@@ -48,7 +48,7 @@ final class Growth {
     samples.removeIf(sample -> StoreTime.isInFuture(sample.at, now));
     if (samples.isEmpty() || !now.isBefore(samples.getLast().at.plus(INTERVAL))) {
       samples.addLast(new Sample(now, usedBytes));
-      // One older measurement stays, because a store at rest takes none for days.
+      // One older measurement stays, because an idle store takes none for days.
       var oldest = samples.removeFirst();
       while (!samples.isEmpty() && !samples.getFirst().at.isAfter(now.minus(WINDOW))) {
         oldest = samples.removeFirst();

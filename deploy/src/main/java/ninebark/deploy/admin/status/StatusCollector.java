@@ -82,7 +82,10 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   /** The search for buckets that need another store reads the rows of all buckets. */
   private static final int COLLECTIONS_PER_SEARCH = 15;
 
-  /** Some findings come and go with time alone, so scraped metrics are renewed at rest too. */
+  /**
+   * Some findings come and go with time alone, so scraped metrics are renewed even in an idle
+   * store.
+   */
   private static final Duration SCRAPED_INTERVAL = Duration.ofMinutes(1);
 
   private static final Replicas NOT_QUERIED = new Replicas.Unavailable("not queried yet");

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Moves the data folder of a stopped server to the disk that {@link IndexDrives} chooses.
  *
- * <p>Invariant: the copy gets its name only when it is complete and synced. The original stays
+ * <p>Invariant: the copy gets its name only when it is complete and fsynced. The original stays
  * until a server has started, so each is a valid data folder after a crash.
  */
 public final class DataFolderMove {

@@ -25,9 +25,10 @@ import ninebark.storagenode.fixture.Seeds;
 import org.junit.jupiter.api.Test;
 
 /**
- * Plays random episodes with one or three gateways, and compares the owner's inboxes with what each
- * episode deserves. Meanwhile, the index elects leaders and loses replies, gateways race for it and
- * rest until their due times, and one of the two receivers has outages.
+ * A model-based test that runs random episodes with one or three gateways, and compares the owner's
+ * inboxes with what each episode deserves. Meanwhile, the index elects leaders and loses replies,
+ * gateways race for it and stay idle until their due times, and one of the two receivers has
+ * outages.
  */
 class AlertModelTest {
   private static final Finding REPAIR = FindingText.SHARDS_MISSING.with("1 stripe misses");

@@ -20,14 +20,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 /**
  * The drive of one machine. Its files are real ones, and this class remembers what a power cut may
  * undo, as on a file system with a journal: the unsynced end of a file, an unsynced overwrite, and
- * the last renames that replaced a file. A sync with metadata makes all earlier renames durable.
+ * the last renames that replaced a file. An fsync with metadata makes all earlier renames durable.
  */
 final class Drive {
   enum Health {
     GOOD,
-    /** Some syncs are slow. */
+    /** Some fsyncs are slow. */
     SLOW,
-    /** Each sync takes at least a second. */
+    /** Each fsync takes at least a second. */
     CRAWLING,
     HUNG,
     FULL
@@ -56,7 +56,7 @@ final class Drive {
   /** The files that unsynced renames have replaced, oldest first. */
   private final List<Content> replaced = new ArrayList<>();
 
-  /** The synced content of files that are overwritten in place. */
+  /** The fsynced content of files that are overwritten in place. */
   private final Map<Path, Content> overwritten = new TreeMap<>();
 
   /** Amid faults, the drives differ in their speed. */
@@ -103,7 +103,7 @@ final class Drive {
       schedule.faults.notice(Nemesis.Moment.LOG_SYNC, schedule.machine());
     }
     await();
-    // Like a real sync, this fails if the thread was interrupted.
+    // Like a real fsync, this fails if the thread was interrupted.
     var _ = channel.size();
     unsynced.remove(file);
     if (withMetadata) {
@@ -123,7 +123,7 @@ final class Drive {
     }
   }
 
-  /** Returns the synced beginning of a file, with one character for each byte. */
+  /** Returns the fsynced beginning of a file, with one character for each byte. */
   String syncedText(Path file) throws IOException {
     var text = Files.readString(file, StandardCharsets.ISO_8859_1);
     return text.substring(

@@ -41,7 +41,7 @@ import org.apache.ratis.util.LifeCycle;
  * The invariants of one Raft group, checked whenever a replica sends a message or applies an entry.
  *
  * <p>Besides the properties of Ongaro's figure 3.2, these are the lemmas from which they follow. A
- * broken lemma shows a fault at once, while the loss of a write needs several further events.
+ * broken lemma shows a bug at once, while the loss of a write needs several further events.
  */
 final class Invariants {
   private record Ballot(String voter, long term) {}
@@ -135,7 +135,7 @@ final class Invariants {
     checkSynced(machine, _ -> true);
   }
 
-  /** Requires that a replica is right about what it has synced, if it is in a certain state. */
+  /** Requires that a replica is right about what it has fsynced, if it is in a certain state. */
   private void checkSynced(Machine machine, Predicate<DivisionInfo> isConcerned) {
     var replica = machine.replicas.get(group);
     boolean isRight =
@@ -446,7 +446,7 @@ final class Invariants {
         request.getCandidateTerm());
   }
 
-  /** Asks the drive, because the replica itself may be mistaken about its syncs. */
+  /** Asks the drive, because the replica itself may be mistaken about its fsyncs. */
   private boolean isDurable(Machine machine, TermIndex position) {
     return !entries.containsKey(position)
         || position.getIndex() <= requestsOf(machine).snapshotIndex

@@ -62,7 +62,7 @@ final class Load {
   /** Selects the machines whose clients send requests. */
   Predicate<Machine> hasClients = _ -> true;
 
-  /** The machines that rested when their clients last looked. */
+  /** The machines that were idle when their clients last looked. */
   final Set<String> resting = new HashSet<>();
 
   Load(Schedule schedule) {

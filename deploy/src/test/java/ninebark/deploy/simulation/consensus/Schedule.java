@@ -206,7 +206,10 @@ final class Schedule {
         || faultOfOpening(FIRST_RESTARTING_OPENING).isPresent();
   }
 
-  /** Returns true if the schedule consists of a rest, and of a single fault that begins in it. */
+  /**
+   * Returns true if the schedule consists of an idle period, and of a single fault that begins in
+   * it.
+   */
   boolean rests() {
     return faultOfOpening(FIRST_RESTING_OPENING).isPresent();
   }

@@ -347,7 +347,7 @@ public final class SimulatedCalls {
     }
   }
 
-  /** No fault damages synced bytes, so a crash must never look like damage. */
+  /** No fault damages fsynced bytes, so a crash must never look like damage. */
   @Replaces(Logger.class)
   public static void error(Logger log, String message, Throwable cause) {
     if (cause instanceof DamagedIndexException) {

@@ -121,7 +121,7 @@ public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
     for (var sender : senders) {
       sender.runRound(sendable);
     }
-    // Old changes can wait, because no feed grows during a rest.
+    // Old changes can wait, because no feed grows while the store is idle.
     if (!index.activity().isResting()) {
       findAging(feeds);
     }

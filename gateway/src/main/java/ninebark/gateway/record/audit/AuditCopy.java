@@ -97,7 +97,7 @@ public final class AuditCopy implements Worker.Owner, AutoCloseable {
   public static AuditCopy start(Path folder, AuditWriter log, AuditDestination destination)
       throws IOException {
     var copy = new AuditCopy(folder, log::lastLine, destination);
-    // Only new lines concern this loop, so it rests whatever else the process does.
+    // Only new lines concern this loop, so it stays idle whatever else the process does.
     log.onLines(copy.loop::wake);
     copy.loop.start(new Activity(Duration.ZERO));
     return copy;

@@ -174,7 +174,7 @@ public final class AuditFiles implements AutoCloseable {
     return FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
   }
 
-  /** Adds lines and syncs them together. If this fails, the log is as before. */
+  /** Adds lines and fsyncs them together. If this fails, the log is as before. */
   void append(List<Counted> events) throws IOException {
     var text = new StringBuilder();
     var next = head;

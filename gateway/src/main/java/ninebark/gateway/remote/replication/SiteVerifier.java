@@ -40,7 +40,9 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
   /** Each report is a commit at the target. */
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(15);
 
-  /** The reports go on at rest, because each site must notice the loss of the other. */
+  /**
+   * The reports go on while the store is idle, because each site must notice the loss of the other.
+   */
   static final Duration RESTING_REPORT_INTERVAL = Duration.ofSeconds(45);
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(5);

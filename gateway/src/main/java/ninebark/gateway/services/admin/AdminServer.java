@@ -64,7 +64,9 @@ public final class AdminServer implements HttpService {
 
   private static final int MAX_QUERY_PARAMETERS = 16;
 
-  /** A command that ends a rest waits this long, so that it sees the results of new probes. */
+  /**
+   * A command that wakes an idle server waits this long, so that it sees the results of new probes.
+   */
   private static final Duration WAKING_TIME = Duration.ofSeconds(1);
 
   /** Also for uploads and downloads of the web console. */

@@ -58,7 +58,7 @@ public final class MinioIdentities {
     this.now = now;
   }
 
-  /** Returns what has no counterpart, after {@link #translate}. */
+  /** Returns the items that have no counterpart in Ninebark, after {@link #translate}. */
   public List<Refusal> missing() {
     return missing;
   }

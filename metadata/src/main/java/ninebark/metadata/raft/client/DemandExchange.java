@@ -13,17 +13,17 @@ import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
 
 /**
- * Lets the gateways and index replicas of a cluster wake and rest together. A request to one member
- * needs the others awake too: it takes the probes of a majority to replace an impaired leader, and
- * the background leader may not have a replica of the partition that has changed.
+ * Lets the gateways and index replicas of a cluster wake and become idle together. A request to one
+ * member needs the others awake too: it takes the probes of a majority to replace an impaired
+ * leader, and the background leader may not have a replica of the partition that has changed.
  *
  * <p>A member tells all replicas for how long it stays {@linkplain Activity awake}, and learns the
  * same from them. It does so as soon as it wakes, and needs no leader for it. Only the remaining
  * time is passed on, so members cannot keep each other awake. A gateway without a replica cannot
  * receive that message, so a replica that wakes has it {@linkplain #exchangeNow ask}.
  *
- * <p>A cluster does not rest while a replica is silent, or before its upgrade from release 0.3.0 is
- * finished, because the members of that release expect the others to be awake.
+ * <p>A cluster does not become idle while a replica is silent, or before its upgrade from release
+ * 0.3.0 is finished, because the members of that release expect the others to be awake.
  *
  * <p>Threads: one of its own.
  */
@@ -43,7 +43,7 @@ public final class DemandExchange implements Worker.Owner, AutoCloseable {
   private final Runnable callGateways;
   private boolean isUpgraded;
 
-  /** True if the others were resting in the last round, or were about to. */
+  /** True if the others were idle in the last round, or were about to become idle. */
   private boolean wasQuiet;
 
   /**
@@ -103,7 +103,7 @@ public final class DemandExchange implements Worker.Owner, AutoCloseable {
       activity.noteDemand();
     }
     loop.dueIn(Activity.PEER_INTERVAL);
-    // New demand must reach resting members at once.
+    // New demand must reach idle members at once.
     return isQuiet ? MIN_PAUSE : INTERVAL;
   }
 

@@ -39,9 +39,9 @@ import org.slf4j.LoggerFactory;
  * <p>The measurements only decide who stands for election, and who refuses entries. Raft tolerates
  * both at any time, so a wrong measurement cannot falsify a read or lose a write.
  *
- * <p>At rest, the links are probed rarely, and the drive only after an entry. All servers wake with
- * the first request, so a fault that began at rest is found as fast as one that begins with that
- * request. An impaired server keeps the cluster awake.
+ * <p>In an idle cluster, the links are probed rarely, and the drive only after an entry. All
+ * servers wake with the first request, so a fault that began while they were idle is found as fast
+ * as one that begins with that request. An impaired server keeps the cluster awake.
  *
  * <p>Threads: safe. Only a thread of its own touches the drive, so no method waits for the drive.
  */
@@ -70,7 +70,7 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
   private final ExecutorService driveThread =
       Executors.newFixedThreadPool(1, Thread.ofPlatform().daemon().name("index-probe").factory());
 
-  /** Without entries the drive is synced rarely, but a hang may also be why there are none. */
+  /** Without entries the drive is fsynced rarely, but a hang may also be why there are none. */
   private volatile boolean needsSync;
 
   private long roundCount;

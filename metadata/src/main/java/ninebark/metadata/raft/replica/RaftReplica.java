@@ -147,7 +147,7 @@ final class RaftReplica implements AutoCloseable {
 
   /**
    * Time without a leader after which a follower starts an election. A failed leader is replaced
-   * within some 1.5 s, while a garbage collection pause or a slow sync does not cause an election.
+   * within some 1.5 s, while a garbage collection pause or a slow fsync does not cause an election.
    */
   private static final Duration ELECTION_TIMEOUT_MIN = Duration.ofMillis(500);
 
@@ -336,7 +336,7 @@ final class RaftReplica implements AutoCloseable {
     return parameters;
   }
 
-  /** Syncs the folders themselves, which are new at the first start. */
+  /** Fsyncs the folders themselves, which are new at the first start. */
   private static void syncNew(IndexFolder folder) throws IOException {
     Folders.sync(folder.segments());
     Folders.sync(folder.segments().getParent());
@@ -529,8 +529,8 @@ final class RaftReplica implements AutoCloseable {
     RaftServerConfigKeys.Log.setUseMemory(properties, false);
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
     RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
-    // It would cost one more entry and sync for each commit, only to send followers what they learn
-    // anyway.
+    // It would cost one more entry and fsync for each commit, only to send followers what they
+    // learn anyway.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     RaftServerConfigKeys.Log.setCorruptionPolicy(
         properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);

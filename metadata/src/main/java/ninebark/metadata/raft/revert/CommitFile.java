@@ -20,7 +20,7 @@ import ninebark.storagenode.record.RecordCodec;
 /**
  * Stores what a replica knows to be committed, which Ratis forgets at each start.
  *
- * <p>The file is overwritten in place with each entry, and synced later. So it survives the end of
+ * <p>The file is overwritten in place with each entry, and fsynced later. So it survives the end of
  * the process, and a power failure leaves an older version, which is still true. A damaged block
  * counts as empty for the same reason: knowing less raises no alarm.
  *
@@ -140,7 +140,7 @@ public final class CommitFile implements AutoCloseable {
     }
   }
 
-  /** After a failed sync, the kernel may count pages as written that the drive lacks. */
+  /** After a failed fsync, the kernel may count pages as written that the drive lacks. */
   private synchronized void rewrite() throws IOException {
     if (commit.isPresent()) {
       write(0, COMMIT.encode(KEY, commit.get()));

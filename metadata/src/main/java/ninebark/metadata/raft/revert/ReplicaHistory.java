@@ -63,7 +63,7 @@ public final class ReplicaHistory {
         : TermIndex.valueOf(inRows.term(), inRows.index());
   }
 
-  /** Returns the index of the last synced entry, without waiting for the lock of the log. */
+  /** Returns the index of the last fsynced entry, without waiting for the lock of the log. */
   long lastIndex(RaftLog log) {
     return Math.max(log.getFlushIndex(), rows.applied().index());
   }

@@ -156,7 +156,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     return connect(group, transport, config, clock, registry, Activity.constant());
   }
 
-  /** Connects a server, whose workers rest with this activity. */
+  /** Connects a server, whose workers wait on this activity while the server is idle. */
   public static PartitionedIndex connect(
       IndexGroup group,
       IndexTransport transport,

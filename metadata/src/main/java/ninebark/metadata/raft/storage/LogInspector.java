@@ -120,7 +120,7 @@ public final class LogInspector {
                   + " end of the log is missing")
               .formatted(folder, next - 1, applied.index()));
     }
-    // Ratis takes all entries for synced, although a killed process may only have written them.
+    // Ratis assumes that all entries are fsynced, but a killed process may only have written them.
     Folders.sync(segments.getLast().file);
     return Math.max(next - 1, applied.index());
   }

@@ -634,7 +634,7 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
   /**
    * Makes a received snapshot the rows of the next start, or of {@link #replace}.
    *
-   * @param snapshot a folder with RocksDB's synced files, which is moved away
+   * @param snapshot a folder with RocksDB's fsynced files, which is moved away
    */
   public void keep(Path snapshot) throws IOException {
     Folders.sync(snapshot);

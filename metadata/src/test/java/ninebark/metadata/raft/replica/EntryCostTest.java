@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Counts the messages, writes and syncs that three replicas need for each entry. */
+/** Counts the messages, writes and fsyncs that three replicas need for each entry. */
 @Tag("gate")
 class EntryCostTest {
   private static final int ENTRIES = 300;

@@ -167,7 +167,7 @@ class InterruptedJoinTest {
         TestGroup.await(
             "the entry that adds the joiner",
             () -> survivors.stream().allMatch(InterruptedJoinTest::namesJoiner) ? true : null);
-        // The logs are synced meanwhile, and the leader sends heartbeats.
+        // The logs are fsynced meanwhile, and the leader sends heartbeats.
         Pace.pause(Duration.ofSeconds(1));
       } finally {
         change.cancel(true);

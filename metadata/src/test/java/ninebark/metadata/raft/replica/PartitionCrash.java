@@ -57,7 +57,7 @@ record PartitionCrash(
 
   private static final Duration PATIENCE = Duration.ofSeconds(Integer.getInteger("patience", 300));
 
-  /** Time in which a wrong majority would elect a leader. A slow machine can only miss a fault. */
+  /** Time in which a wrong majority would elect a leader. A slow machine can only miss a bug. */
   static final Duration ELECTION_TIME = Duration.ofSeconds(6);
 
   enum Change {

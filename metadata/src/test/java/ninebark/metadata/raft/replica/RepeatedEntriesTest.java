@@ -246,7 +246,7 @@ class RepeatedEntriesTest {
     sendChunkOfDeposedLeader();
     second.send(-1, 0);
 
-    // A slow machine can only miss a fault.
+    // A slow machine can only miss a bug.
     assertThat(second.replies.poll(2, TimeUnit.SECONDS)).isNull();
     drive.complete(true);
     assertThat(second.reply().getResult()).isEqualTo(AppendResult.SUCCESS);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three replicas and a gateway without one, which rest and wake together. */
+/** Three replicas and a gateway without one, which become idle and wake together. */
 @Tag("gate")
 class RestingGroupTest {
   private static final Duration SETTLING_TIME = Duration.ofSeconds(8);
@@ -100,7 +100,7 @@ class RestingGroupTest {
     await(holder::isHeld);
     var rival = candidate(members.getFirst());
 
-    // On a busy machine, an election or a late answer may interrupt a rest.
+    // On a busy machine, an election or a late answer may interrupt an idle period.
     var _ =
         TestGroup.awaitPatiently(
             "a rest without entries that outlasts the lease",

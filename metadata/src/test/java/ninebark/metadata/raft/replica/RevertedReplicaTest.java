@@ -233,7 +233,7 @@ class RevertedReplicaTest {
 
     start("r2", "r3");
     Waiting.await(TIMEOUT, () -> running.get("r2").isBeingRepaired());
-    // A slow machine can only miss a fault.
+    // A slow machine can only miss a bug.
     Pace.pause(PartitionCrash.ELECTION_TIME);
     assertThat(running.values()).noneMatch(SelfRepairingIndex::isLeader);
 
