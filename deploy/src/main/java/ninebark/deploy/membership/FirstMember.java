@@ -12,6 +12,7 @@ import ninebark.metadata.Query;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.shard.RocksMemory;
 import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
@@ -59,7 +60,7 @@ public final class FirstMember {
     var change = new ReplicaChange(folder, file.get().self());
     if (file.get().stage() == Membership.Stage.CONVERTING) {
       LOG.info("this server becomes the first machine of a cluster");
-      Files.deleteIfExists(folder.formerMember());
+      Files.deleteIfExists(PinnedFolder.locate(folder.formerMember()));
       var disks = createReplica(change, config);
       file.update(now -> now.withDisks(disks, Set.of()).with(Membership.Stage.MEMBER));
     }

@@ -16,6 +16,7 @@ import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.recovery.IndexRecovery;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.shard.RocksMemory;
 import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
@@ -80,7 +81,7 @@ public final class LastMember {
     }
     Folders.write(folder.formerMember(), "");
     var _ = DiskFolders.MEMBERSHIP.store(DiskFolders.ENDED_MEMBERSHIP, DiskFolders.holders(config));
-    Files.delete(folder.root().resolve(DataFolder.MEMBERSHIP));
+    Files.delete(PinnedFolder.locate(folder.root().resolve(DataFolder.MEMBERSHIP)));
     Folders.sync(folder.root());
   }
 }

@@ -53,6 +53,7 @@ import ninebark.storagenode.Disks;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.planner.StorageClassConfig;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.shard.RocksMemory;
@@ -162,7 +163,7 @@ final class StoreData {
     if (Files.exists(folder.pendingHold())) {
       var lastChange = Instant.ofEpochMilli(index.query(new Query.ReadClock()).millis());
       RecoveredHold.place(index, lastChange, clock.instant());
-      Files.deleteIfExists(folder.pendingHold());
+      Files.deleteIfExists(PinnedFolder.locate(folder.pendingHold()));
       kept.forget();
     }
   }

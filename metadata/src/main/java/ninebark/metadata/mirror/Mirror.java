@@ -71,10 +71,11 @@ final class Mirror implements AutoCloseable {
 
   private final DiskId disk;
   private final Path diskFolder;
-  private final Path named;
 
   /** Pinned by the writer, before any other thread uses it. */
   private volatile Path folder;
+
+  private volatile Optional<PinnedFolder> pin = Optional.empty();
 
   private final boolean sharesDevice;
 
@@ -125,7 +126,6 @@ final class Mirror implements AutoCloseable {
   Mirror(DiskId disk, Path folder, boolean sharesDevice, long last, boolean isNew) {
     this.disk = disk;
     this.folder = folder;
-    named = folder;
     diskFolder = folder.getParent();
     this.sharesDevice = sharesDevice;
     syncInterval = sharesDevice ? SHARED_SYNC_INTERVAL : Duration.ZERO;
@@ -152,9 +152,17 @@ final class Mirror implements AutoCloseable {
 
   private PinnedFolder pin(boolean isNew) throws IOException {
     if (isNew) {
-      createFolder(folder);
+      createFolder(PinnedFolder.locate(folder));
     }
-    return PinnedFolder.pin(folder);
+    var own = PinnedFolder.pinPrivately(folder);
+    folder = own.path();
+    pin = Optional.of(own);
+    return own;
+  }
+
+  /** Keeps the folder's path valid for another thread, even if the writer ends. */
+  private PinnedFolder holdPin() throws IOException {
+    return pin.orElseThrow().hold();
   }
 
   private void open(boolean isNew) throws IOException {
@@ -179,9 +187,8 @@ final class Mirror implements AutoCloseable {
 
   private void run(boolean isNew) {
     try (var _ = DriveUse.begin(diskFolder);
-        var pin = pin(isNew);
+        var _ = pin(isNew);
         Closeable _ = this::closeLog) {
-      folder = pin.path();
       open(isNew);
       for (var next = take(); next.isPresent(); next = take()) {
         write(next.get());
@@ -333,7 +340,8 @@ final class Mirror implements AutoCloseable {
   }
 
   private void tryCopyBase(MirroredRows rows, Path checkpoint) {
-    try (var _ = DriveUse.begin(diskFolder)) {
+    try (var _ = DriveUse.begin(diskFolder);
+        var _ = holdPin()) {
       copyBase(rows, checkpoint);
     } catch (IOException failed) {
       // The fault may be in the replica's own files. A fault of the mirror's device also makes
@@ -400,10 +408,7 @@ final class Mirror implements AutoCloseable {
       return;
     }
     var thread =
-        Thread.ofPlatform()
-            .daemon()
-            .name("index-mirror-scrub-" + disk)
-            .start(() -> deleteIfDamaged(memory));
+        Thread.ofPlatform().daemon().name("index-mirror-scrub-" + disk).start(() -> verify(memory));
     verifier = Optional.of(thread);
     try {
       while (thread.isAlive() && !closed) {
@@ -414,25 +419,28 @@ final class Mirror implements AutoCloseable {
     }
   }
 
-  private void deleteIfDamaged(RocksMemory memory) {
-    Optional<IOException> damage;
-    try {
-      // A file of the log is shortened when the next file begins, which can disturb one reading.
-      damage = damage(memory).isPresent() && !closed ? damage(memory) : Optional.empty();
+  private void verify(RocksMemory memory) {
+    try (var _ = DriveUse.begin(diskFolder);
+        var _ = holdPin()) {
+      deleteIfDamaged(memory);
     } catch (IOException undecided) {
       LOG.debug("{}: the index mirror is left to the next scrub", folder, undecided);
-      return;
     }
+  }
+
+  private void deleteIfDamaged(RocksMemory memory) throws IOException {
+    // A file of the log is shortened when the next file begins, which can disturb one reading.
+    var damage =
+        damage(memory).isPresent() && !closed ? damage(memory) : Optional.<IOException>empty();
     if (damage.isPresent() && !closed) {
       LOG.error("{}: the index mirror is damaged, and is created again", folder, damage.get());
       fail(damage.get());
       stop();
-      // The writer ends its pin, which would make a deletion through that pin fail halfway.
       Uninterruptibly.join(writer);
       synchronized (replacing) {
-        try (var _ = DriveUse.begin(diskFolder)) {
+        try {
           // The next base would otherwise reuse the damaged tables.
-          delete(PinnedFolder.locate(named));
+          delete(folder);
         } catch (IOException unwritable) {
           LOG.warn("{}: cannot be deleted", folder, unwritable);
         }
@@ -444,7 +452,7 @@ final class Mirror implements AutoCloseable {
     try (var _ = DriveUse.begin(diskFolder)) {
       var links = folder.resolve(SCRUBBED);
       try {
-        var badSector = BadSectors.findIn(folder, folder.getParent());
+        var badSector = BadSectors.findIn(folder, diskFolder);
         if (badSector.isPresent()) {
           throw new BadSectorException(badSector.get());
         }

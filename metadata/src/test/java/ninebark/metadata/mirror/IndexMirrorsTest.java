@@ -44,6 +44,8 @@ import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.KeptFolders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Seeds;
@@ -560,6 +562,66 @@ class IndexMirrorsTest {
     try (var running = start()) {
       assertThat(has(running, bucket, "key")).isTrue();
       awaitOwnMirror("d1");
+    }
+  }
+
+  /** Returns the folder of a complete mirror on d1, whose replica has stopped. */
+  private Path stoppedMirror() throws Exception {
+    insert("d1");
+    try (var running = start()) {
+      running.awaitMirrors(1);
+    }
+    return folder.resolve("d1/index-mirror");
+  }
+
+  /** Returns a mirror whose writer has pinned the folder, and has written an entry. */
+  private Mirror continued(Path mirrorFolder) throws IOException {
+    long last = Mirror.lastIndex(mirrorFolder);
+    var mirror = new Mirror(disks().getFirst().disk(), mirrorFolder, false, last, false);
+    mirror.add(new MirrorLog.Entry(last + 1, ByteBuffer.allocate(0)));
+    mirror.await(last + 1, Duration.ofMinutes(1));
+    return mirror;
+  }
+
+  @Test
+  void the_end_of_a_mirror_does_not_break_a_write_of_the_set_beside_it() throws Exception {
+    var mirrorFolder = stoppedMirror();
+    try (var _ = PinnedFolder.pin(mirrorFolder.getParent())) {
+      Path located;
+      try (var _ = continued(mirrorFolder)) {
+        located = PinnedFolder.locate(mirrorFolder.resolve("set"));
+      }
+      assertThat(located).exists();
+    }
+  }
+
+  @Test
+  void the_scrub_does_not_take_the_end_of_a_writer_for_damage() throws Exception {
+    var mirrorFolder = stoppedMirror();
+    try (var mirror = continued(mirrorFolder)) {
+      mirror.add(new MirrorLog.Entry(Long.MAX_VALUE, ByteBuffer.allocate(17 << 20)));
+      var _ = TestGroup.await("the end of the writer", () -> mirror.isInUse() ? null : mirror);
+      mirror.scrub(memory);
+    }
+    assertThat(Mirror.hasBase(mirrorFolder)).isTrue();
+  }
+
+  @Test
+  void the_mirror_of_a_drive_that_appears_over_a_disk_is_neither_replaced_nor_set_aside()
+      throws Exception {
+    var mirrorFolder = stoppedMirror();
+    var disk = mirrorFolder.getParent();
+    long last = Mirror.lastIndex(mirrorFolder);
+    Files.move(disk, folder.resolve("late"));
+    insert("d1");
+    try (var _ = PinnedFolder.pin(disk)) {
+      Files.move(disk, folder.resolve("hidden"));
+      Files.move(folder.resolve("late"), disk);
+
+      new Mirror(disks().getFirst().disk(), mirrorFolder, false, 0, true).close();
+      assertThat(Mirror.lastIndex(mirrorFolder)).isEqualTo(last);
+      assertThatThrownBy(() -> KeptFolders.keep(mirrorFolder, KeptFolders.Kind.HISTORY))
+          .isInstanceOf(NoSuchFileException.class);
     }
   }
 

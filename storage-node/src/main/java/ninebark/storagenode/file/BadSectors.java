@@ -100,10 +100,11 @@ public final class BadSectors {
     }
   }
 
-  private static List<Path> filesIn(Path folder) throws IOException {
+  static List<Path> filesIn(Path folder) throws IOException {
     var found = new ArrayList<Path>();
     Files.walkFileTree(
-        folder,
+        // A walk does not enter a link, such as that of a pinned folder.
+        Files.isSymbolicLink(folder) ? folder.resolve(".") : folder,
         new SimpleFileVisitor<>() {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {

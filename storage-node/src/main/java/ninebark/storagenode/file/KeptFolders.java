@@ -46,7 +46,8 @@ public final class KeptFolders {
   /** Moves a folder into another one of the same file system, and returns the new path. */
   public static Path keep(Path folder, Kind kind, Path parent) throws IOException {
     var kept = parent.resolve(kind.prefix + UUID.randomUUID().toString().substring(0, 8));
-    Files.move(folder, kept, StandardCopyOption.ATOMIC_MOVE);
+    Files.move(
+        PinnedFolder.locate(folder), PinnedFolder.locate(kept), StandardCopyOption.ATOMIC_MOVE);
     Folders.sync(parent);
     return kept;
   }

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +23,11 @@ import org.slf4j.LoggerFactory;
  * RocksDB and Ratis open files only by their paths, and a check before each write would leave a
  * race. So the folder gets a symbolic link {@code .pin-RANDOM} to itself, through which all paths
  * lead. The other file system lacks that link, so the kernel refuses each operation there.
+ *
+ * <p>Invariant: a link lasts as long as the work that uses it, because a link that vanishes halfway
+ * looks like lost files. So {@link #locate} gives out only the link of a locked folder, which ends
+ * with the use of that whole folder. A link that ends earlier is {@linkplain #pinPrivately
+ * private}, and each further thread that uses it {@linkplain #hold holds} it.
  *
  * <p>Without symbolic links, as on exFAT, the folder is used by its plain path.
  *
@@ -39,26 +45,58 @@ public final class PinnedFolder implements AutoCloseable {
 
   private final Path path;
 
-  private PinnedFolder(Path path) {
+  /** The callers that have not closed this pin yet. */
+  private final AtomicInteger holderCount = new AtomicInteger(1);
+
+  private final boolean hasLink;
+
+  private PinnedFolder(Path path, boolean hasLink) {
     this.path = path;
+    this.hasLink = hasLink;
   }
 
-  /** Pins a folder that only the caller uses, and deletes the links that crashes have left. */
+  /** Pins a folder that the caller has locked, for all who {@link #locate} its files. */
   public static PinnedFolder pin(Path folder) {
-    var absolute = folder.toAbsolutePath().normalize();
-    var link = absolute.resolve(PREFIX + UUID.randomUUID().toString().substring(0, 8));
-    try (var entries = Files.list(folder)) {
-      // A copy of a running store may have an empty folder in the place of a link.
-      entries.filter(PinnedFolder::isLink).forEach(old -> old.toFile().delete());
-      var names = Set.copyOf(List.of(absolute, folder.toRealPath()));
+    try {
+      var names = Set.copyOf(List.of(folder.toAbsolutePath().normalize(), folder.toRealPath()));
       names.forEach(LINKS::remove);
-      Files.createSymbolicLink(link, Path.of("."));
+      var link = createLink(folder, folder);
       names.forEach(name -> LINKS.put(name, link));
-      return new PinnedFolder(link);
+      return new PinnedFolder(link, true);
     } catch (IOException | UnsupportedOperationException failure) {
       LOG.debug("{}: cannot be pinned", folder, failure);
-      return new PinnedFolder(folder);
+      return new PinnedFolder(folder, false);
     }
+  }
+
+  /** Pins a folder inside a locked one, only for those who get the path from the caller. */
+  public static PinnedFolder pinPrivately(Path folder) {
+    var located = locate(folder);
+    try {
+      return new PinnedFolder(createLink(folder, located), true);
+    } catch (IOException | UnsupportedOperationException failure) {
+      LOG.debug("{}: cannot be pinned", folder, failure);
+      return new PinnedFolder(located, false);
+    }
+  }
+
+  /** Returns a new link, which replaces those that crashes have left. */
+  private static Path createLink(Path folder, Path located) throws IOException {
+    var name = PREFIX + UUID.randomUUID().toString().substring(0, 8);
+    try (var entries = Files.list(located)) {
+      // A copy of a running store may have an empty folder in the place of a link.
+      entries.filter(PinnedFolder::isLink).forEach(old -> old.toFile().delete());
+    }
+    Files.createSymbolicLink(located.resolve(name), Path.of("."));
+    return folder.toAbsolutePath().normalize().resolve(name);
+  }
+
+  /** Keeps the link until the caller, too, has closed this pin, which it must do exactly once. */
+  public PinnedFolder hold() throws IOException {
+    if (holderCount.getAndUpdate(count -> count > 0 ? count + 1 : count) <= 0) {
+      throw new IOException(path + ": its use has ended");
+    }
+    return this;
   }
 
   private static boolean isLink(Path entry) {
@@ -114,7 +152,8 @@ public final class PinnedFolder implements AutoCloseable {
 
   @Override
   public void close() {
-    if (LINKS.values().removeIf(path::equals)) {
+    if (holderCount.decrementAndGet() == 0 && hasLink) {
+      LINKS.values().removeIf(path::equals);
       var thread = Thread.ofPlatform().daemon().name("unpin").start(() -> path.toFile().delete());
       try {
         var _ = thread.join(CLOSE_TIMEOUT);

@@ -16,6 +16,7 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.shard.ErrorHistory.Kind;
 import org.slf4j.Logger;
@@ -145,7 +146,7 @@ final class ErrorCounter {
         return;
       }
       if (isEmpty) {
-        Files.deleteIfExists(file.get());
+        Files.deleteIfExists(PinnedFolder.locate(file.get()));
         Folders.sync(file.get().getParent());
       } else {
         Folders.write(file.get(), Base64.getEncoder().encodeToString(CODEC.encode(now)) + "\n");

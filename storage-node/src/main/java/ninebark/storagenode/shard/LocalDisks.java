@@ -179,7 +179,7 @@ public final class LocalDisks implements Disks {
     }
 
     void forgetRelease(DiskId disk) throws IOException {
-      if (Files.deleteIfExists(releaseFile(disk))) {
+      if (Files.deleteIfExists(PinnedFolder.locate(releaseFile(disk)))) {
         syncFolder(dataFolder.resolve(FOLDER));
       }
     }

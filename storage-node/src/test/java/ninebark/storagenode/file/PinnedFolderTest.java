@@ -1,0 +1,33 @@
+package ninebark.storagenode.file;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PinnedFolderTest {
+  @TempDir Path folder;
+
+  @Test
+  void a_link_ends_with_its_last_holder() throws IOException {
+    var pin = PinnedFolder.pinPrivately(folder);
+    try (var held = pin.hold()) {
+      pin.close();
+      assertThat(held.path()).isSymbolicLink();
+    }
+    assertThat(folder).isEmptyDirectory();
+    assertThatThrownBy(pin::hold).isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void the_search_for_bad_sectors_reads_the_files_behind_a_link() throws IOException {
+    Files.writeString(folder.resolve("table"), "rows");
+    try (var pin = PinnedFolder.pinPrivately(folder)) {
+      assertThat(BadSectors.filesIn(pin.path())).map(Files::readString).containsExactly("rows");
+    }
+  }
+}
