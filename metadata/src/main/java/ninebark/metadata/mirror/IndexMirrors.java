@@ -49,6 +49,7 @@ import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.LocalDigits;
 import ninebark.storagenode.file.PinnedFolder;
+import ninebark.storagenode.file.Shortage;
 import ninebark.storagenode.file.StalledDevices;
 import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
@@ -133,7 +134,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private volatile boolean isClosing;
 
   /** True if this start has tried in vain to restore the replica. */
-  private volatile boolean hasNoSoundMirror;
+  private volatile boolean hasRestorationFailed;
 
   /** True if disks on the replica's own device may have files of mirrors that are not used. */
   private boolean hasUnusedFiles = true;
@@ -244,15 +245,27 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Restores a replica in which an inspection has found damage. Without a sound mirror it is used
-   * as it is, because most rows are readable.
+   * Restores a replica in which an inspection has found damage. Without a sound mirror, or without
+   * room for a second copy, it is used as it is, because most rows are readable.
    */
   private void replaceDamaged() throws IOException {
     if (Files.exists(damagedSet())) {
       Files.move(damagedSet(), ownSet(), StandardCopyOption.REPLACE_EXISTING);
-      if (isCurrent() && restoreNewest("its files are damaged").isEmpty()) {
-        LOG.error("index in {}: damaged, and no disk has a sound mirror of it", home);
-        hasNoSoundMirror = true;
+      try {
+        if (isCurrent() && restoreNewest("its files are damaged").isEmpty()) {
+          LOG.error("index in {}: damaged, and no disk has a sound mirror of it", home);
+          hasRestorationFailed = true;
+        }
+      } catch (IOException failure) {
+        var shortage = Shortage.of(failure).orElseThrow(() -> failure);
+        // The partial copy would keep the drive full, and each scrub would cause another start.
+        Folders.delete(work());
+        LOG.error(
+            "index in {}: damaged, and not restored from its mirror, because {}. Make room for a"
+                + " second copy of the index, and restart the server",
+            home,
+            shortage.description());
+        hasRestorationFailed = true;
       }
     }
   }
@@ -735,7 +748,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   /** Returns true if a new start would restore the damaged replica from a mirror. */
   public synchronized boolean isRestorationDue() {
-    return witnesses.replicaSet.equals(damagedSet()) && !hasNoSoundMirror;
+    return witnesses.replicaSet.equals(damagedSet()) && !hasRestorationFailed;
   }
 
   /**

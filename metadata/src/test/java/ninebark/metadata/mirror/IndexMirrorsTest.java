@@ -565,6 +565,30 @@ class IndexMirrorsTest {
     }
   }
 
+  @Test
+  void a_restoration_without_room_frees_its_space_and_asks_for_no_further_start() throws Exception {
+    insert("d1");
+    sharing = Set.of("d1");
+    Bucket bucket;
+    try (var running = start()) {
+      awaitOwnMirror("d1");
+      bucket = bucket(running);
+      put(running, bucket, "key");
+      running.mirrors.replaceReplica();
+      assertThat(running.mirrors.isRestorationDue()).isTrue();
+    }
+    // The copy of this file fails with the message by which a shortage is recognized.
+    Files.createSymbolicLink(
+        Mirror.requireBase(folder.resolve("d1/index-mirror")).resolve("No space left on device"),
+        Path.of("nowhere"));
+    try (var running = start()) {
+      assertThat(has(running, bucket, "key")).isTrue();
+      assertThat(home().resolveSibling("index.restored")).doesNotExist();
+      running.mirrors.replaceReplica();
+      assertThat(running.mirrors.isRestorationDue()).isFalse();
+    }
+  }
+
   /** Returns the folder of a complete mirror on d1, whose replica has stopped. */
   private Path stoppedMirror() throws Exception {
     insert("d1");
