@@ -31,7 +31,6 @@ import ninebark.metadata.CurrentClusterMap;
 import ninebark.scrubber.repair.ListedStripe;
 import ninebark.scrubber.repair.MissingShardReports;
 import ninebark.scrubber.repair.RepairRequests;
-import ninebark.scrubber.repair.StripeReferenceState;
 import ninebark.scrubber.repair.StripeReferences;
 import ninebark.scrubber.state.PendingDamage;
 import ninebark.scrubber.state.StripeKey;
@@ -643,8 +642,11 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
 
     /** The repairs of orphans and of unreadable garbage are dropped, so no shard would arrive. */
     private boolean isGivenUp(StripeKey stripe) {
-      return references.stateOf(stripe) == StripeReferenceState.ORPHANED
-          || references.isGarbage(stripe);
+      return switch (references.judgeMissingShards(stripe)) {
+        case ORPHANED, GARBAGE -> true;
+        // A commit may still reference the stripe, and then it needs its shards.
+        case LOSS, UNCOMMITTED -> false;
+      };
     }
 
     private void finish(Member member) throws IOException, InterruptedException {
@@ -708,7 +710,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
     }
     if (seen.held().size() < group.scheme().k()
         && !isReadable(group, seen)
-        && references.isGarbage(seen.stripe())) {
+        && !references.judgeMissingShards(seen.stripe()).isLoss()) {
       // The rest of a stripe that was erased while some of its disks were offline.
       return false;
     }

@@ -149,18 +149,18 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
     // A download of a deleted object finds its shards erased, which is no loss. An upload that is
     // not committed yet has reported its gap itself.
     return known.gaps().keySet().stream().anyMatch(gap -> loss.shards().minus(gap).isEmpty())
-        || isInUse(loss.stripe());
+        || isLoss(loss.stripe());
   }
 
-  private boolean isInUse(StripeKey stripe) {
-    if (garbage.contains(stripe) || references.stateOf(stripe).isUnreferenced()) {
+  private boolean isLoss(StripeKey stripe) {
+    if (garbage.contains(stripe)) {
       return false;
     }
-    if (references.isGarbage(stripe)) {
+    var verdict = references.judgeMissingShards(stripe);
+    if (verdict == MissingShardVerdict.GARBAGE) {
       garbage.add(stripe);
-      return false;
     }
-    return true;
+    return verdict.isLoss();
   }
 
   /** Reports all of these gaps if any is due, so that their renewals take one change of the map. */

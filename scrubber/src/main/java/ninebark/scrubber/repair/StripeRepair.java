@@ -207,7 +207,7 @@ final class StripeRepair {
       var found = Set.copyOf(results.values());
       return found.equals(Set.of(Found.MISSING))
           || (found.equals(Set.of(Found.MISSING, Found.UNAVAILABLE))
-              && (references.stateOf(stripe).isUnreferenced() || references.isGarbage(stripe)));
+              && !references.judgeMissingShards(stripe).isLoss());
     }
 
     /**
@@ -219,10 +219,15 @@ final class StripeRepair {
       if (wasDiskUnavailable || repairedCount > 0) {
         return attempted(reason);
       }
-      if (!references.stateOf(stripe).isUnreferenced()) {
-        // If the stripe is in a garbage queue, garbage collection erases its remaining shards.
-        return references.isGarbage(stripe) ? new RepairOutcome.Unreferenced() : attempted(reason);
-      }
+      return switch (references.judgeMissingShards(stripe)) {
+        case LOSS -> attempted(reason);
+        // Garbage collection erases the remaining shards.
+        case GARBAGE -> new RepairOutcome.Unreferenced();
+        case UNCOMMITTED, ORPHANED -> eraseDamagedShards();
+      };
+    }
+
+    private RepairOutcome eraseDamagedShards() {
       try {
         for (var each : damagedShards) {
           disk(each.disk).erase(List.of(each.key));

@@ -17,5 +17,9 @@
  * <p>The queue is only in memory. {@code MissingShardReports} therefore records in the index which
  * placement groups lack shards, so that the background leader finds those stripes again if this
  * process stops.
+ *
+ * <p>Not every missing shard is a loss, because its stripe may be deleted or not committed yet.
+ * {@link ninebark.scrubber.repair.StripeReferences#judgeMissingShards} decides that for repairs,
+ * for these reports and for the verification of groups.
  */
 package ninebark.scrubber.repair;
