@@ -22,6 +22,40 @@ import ninebark.storagenode.record.Since;
  * sealed type for expected results, while failures are exceptions of {@link Index}.
  */
 public sealed interface Command<R extends Reply> {
+  /** A property of a command on which the code that sends, routes or applies it depends. */
+  enum Trait {
+    /** Clients can fill the index with such commands, so they are refused while it has no room. */
+    GROWS_INDEX,
+
+    /**
+     * A worker would send the command again after a recovery. So it is not worth a new snapshot of
+     * the index, and does not keep a server awake.
+     */
+    HOUSEKEEPING,
+
+    /**
+     * The command only follows an earlier change, as backups, tiers and the partitions' copies of
+     * buckets do. It is worth a new snapshot, but does not keep a server awake.
+     */
+    FOLLOWS_CHANGE,
+
+    /** Each partition needs the command. */
+    FOR_ALL_PARTITIONS,
+
+    /** The command changes the range of keys of the partition that applies it. */
+    CHANGES_RANGE
+  }
+
+  /**
+   * Returns the traits of this command. There is no default, so that the author of a new record has
+   * to consider each trait. Traits are neither stored nor sent.
+   */
+  Set<Trait> traits();
+
+  default boolean has(Trait trait) {
+    return traits().contains(trait);
+  }
+
   /** Commands that change the root state, which concerns the whole cluster. */
   sealed interface Root<R extends Reply> extends Command<R> {}
 
@@ -52,7 +86,12 @@ public sealed interface Command<R extends Reply> {
    */
   record Requested(
       Optional<Requester> requester, Optional<SettingsEpochs> remembered, Keyspace<?> command)
-      implements Command<Reply> {}
+      implements Command<Reply> {
+    @Override
+    public Set<Trait> traits() {
+      return command.traits();
+    }
+  }
 
   /**
    * A command of the keyspace for another than the root partition. That partition has a copy of the
@@ -62,7 +101,14 @@ public sealed interface Command<R extends Reply> {
    * @param command as {@link ninebark.metadata.rows.CommandFormat} writes it
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record InPartition(long bucketEpoch, byte[] command) implements Command<Reply> {}
+  record InPartition(long bucketEpoch, byte[] command) implements Command<Reply> {
+    @Override
+    public Set<Trait> traits() {
+      // The sender has checked the free space before it encoded the inner command, and a replica
+      // decodes that command to see whether it is housekeeping.
+      return Set.of();
+    }
+  }
 
   /**
    * A command of the keyspace for the target of a {@link Transfer}. Its stripes belong to the
@@ -73,7 +119,12 @@ public sealed interface Command<R extends Reply> {
    */
   record Transferred(
       Optional<Requester> requester, Optional<ObjectInfo> source, Keyspace<?> command)
-      implements Command<Reply> {}
+      implements Command<Reply> {
+    @Override
+    public Set<Trait> traits() {
+      return command.traits();
+    }
+  }
 
   /** Commands that change the metadata of an existing version. */
   sealed interface VersionChange extends Keyspace<Reply.ChangeVersion> {
@@ -95,23 +146,53 @@ public sealed interface Command<R extends Reply> {
     public CreateBucket(BucketName name, AccountId owner, String region) {
       this(name, owner, region, false, Map.of());
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
   }
 
   /** Refused if it would suspend versioning of a bucket with Object Lock. */
   record SetVersioning(BucketId bucket, Versioning versioning)
-      implements Settings<Reply.ChangeBucket> {}
+      implements Settings<Reply.ChangeBucket> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Enables or changes Object Lock; requires versioning. */
-  record SetLockSettings(BucketId bucket, LockSettings settings) implements ChangeSetting {}
+  record SetLockSettings(BucketId bucket, LockSettings settings) implements ChangeSetting {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Sets or removes the quota. What the bucket stores already may exceed it. */
-  record SetQuota(BucketId bucket, Quota quota) implements ChangeSetting {}
+  record SetQuota(BucketId bucket, Quota quota) implements ChangeSetting {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Sets or removes the quota for all buckets of an account together. */
-  record SetAccountQuota(AccountId account, Quota quota) implements Root<Reply.Done> {}
+  record SetAccountQuota(AccountId account, Quota quota) implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.FOR_ALL_PARTITIONS);
+    }
+  }
 
   /** Stores a configuration document unchanged. */
-  record PutDocument(BucketId bucket, DocumentName name, String text) implements ChangeSetting {}
+  record PutDocument(BucketId bucket, DocumentName name, String text) implements ChangeSetting {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
+  }
 
   /**
    * Replaces a configuration document by one that was derived from it.
@@ -121,10 +202,20 @@ public sealed interface Command<R extends Reply> {
    */
   record ReplaceDocument(
       BucketId bucket, long expectedEpoch, DocumentName name, Optional<String> text)
-      implements Settings<Reply.ReplaceDocument> {}
+      implements Settings<Reply.ReplaceDocument> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
+  }
 
   /** Succeeds also if the document does not exist. */
-  record DeleteDocument(BucketId bucket, DocumentName name) implements ChangeSetting {}
+  record DeleteDocument(BucketId bucket, DocumentName name) implements ChangeSetting {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Stores the notification configuration, and sets the consumers of the bucket's changes. They
@@ -136,6 +227,11 @@ public sealed interface Command<R extends Reply> {
       implements ChangeSetting {
     public SetNotifications {
       consumers = Set.copyOf(consumers);
+    }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
     }
   }
 
@@ -153,6 +249,11 @@ public sealed interface Command<R extends Reply> {
       consumers = Set.copyOf(consumers);
       complete = Set.copyOf(complete);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
   }
 
   /**
@@ -163,13 +264,23 @@ public sealed interface Command<R extends Reply> {
    * @param changed time of the change at the source
    */
   record CopySetting(Instant changed, ChangeSetting change)
-      implements Settings<Reply.ChangeBucket> {}
+      implements Settings<Reply.ChangeBucket> {
+    @Override
+    public Set<Trait> traits() {
+      return change.traits();
+    }
+  }
 
   /**
    * Keeps the changes of a bucket for {@link ChangeFeed#WATCHED_FOR}, so that clients can watch
    * them. This ends when the command was not renewed for as long.
    */
-  record WatchChanges(BucketId bucket) implements Settings<Reply.ChangeBucket> {}
+  record WatchChanges(BucketId bucket) implements Settings<Reply.ChangeBucket> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.HOUSEKEEPING);
+    }
+  }
 
   /**
    * Saves the last change that consumers have received. Removes the changes that all have received,
@@ -189,9 +300,19 @@ public sealed interface Command<R extends Reply> {
     public SaveReceived(long partition, BucketId bucket, Map<String, Long> received) {
       this(partition, bucket, received, false);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
   }
 
-  record DeleteBucket(BucketId bucket) implements Settings<Reply.DeleteBucket> {}
+  record DeleteBucket(BucketId bucket) implements Settings<Reply.DeleteBucket> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Deletes a bucket that is {@linkplain Bucket#isClosing closing}, after all partitions were found
@@ -200,7 +321,12 @@ public sealed interface Command<R extends Reply> {
    * @param expectedEpoch epoch of the bucket when it was closed
    */
   record DeleteClosedBucket(BucketId bucket, long expectedEpoch)
-      implements Settings<Reply.DeleteBucket> {}
+      implements Settings<Reply.DeleteBucket> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Updates a partition's copy of a bucket, unless it is newer.
@@ -210,20 +336,35 @@ public sealed interface Command<R extends Reply> {
    *     consumers also receive the changes in this partition
    */
   record CopyBucket(BucketId bucket, Optional<Bucket> copy, Optional<ChangeFeed> feed)
-      implements Root<Reply.Done> {}
+      implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.FOLLOWS_CHANGE);
+    }
+  }
 
   /**
    * Finishes the migration of a bucket: it is no longer {@linkplain Bucket#isCopying copied}, and
    * has no {@linkplain Bucket#hasOrigin origin}. Then removes up to {@code limit} of the delete
    * markers that the origin needed. Repeated until there are none left.
    */
-  record FinishMigration(BucketId bucket, int limit) implements Settings<Reply.FinishMigration> {}
+  record FinishMigration(BucketId bucket, int limit) implements Settings<Reply.FinishMigration> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Publishes a new cluster map. Refused unless its epoch is the current one plus one, where 0
    * means that there is no map yet.
    */
-  record PublishClusterMap(ClusterMap map) implements Root<Reply.PublishClusterMap> {}
+  record PublishClusterMap(ClusterMap map) implements Root<Reply.PublishClusterMap> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Publishes a new cluster map by its difference from the current one, under the same condition. A
@@ -233,7 +374,12 @@ public sealed interface Command<R extends Reply> {
    * @param part counts from 0
    */
   record ChangeClusterMap(UUID id, int part, boolean isLast, ClusterMapDelta delta)
-      implements Root<Reply.PublishClusterMap> {}
+      implements Root<Reply.PublishClusterMap> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Records in the cluster map that stripes lack shards. Uploads wait for this command, so it
@@ -243,44 +389,79 @@ public sealed interface Command<R extends Reply> {
    *     machine from reading the whole map
    */
   record ReportGaps(long knownEpoch, List<PlacementGroup> groups, Map<GroupId, Set<ShardSet>> gaps)
-      implements Root<Reply.Done> {}
+      implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Raises the GC watermark: later commands may not reference stripes created before it. It never
    * falls.
    */
-  record RaiseGcWatermark(long createdMillis) implements Root<Reply.Done> {}
+  record RaiseGcWatermark(long createdMillis) implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.HOUSEKEEPING, Trait.FOR_ALL_PARTITIONS);
+    }
+  }
 
   /**
    * Records in every partition that some stripes existed at this time already, although their ids
    * show a later one. The GC watermark then applies to this time, so that orphans from a clock that
    * was years ahead need not be kept for years.
    */
-  record RedateStripes(List<StripeId> stripes, long createdMillis) implements Root<Reply.Done> {}
+  record RedateStripes(List<StripeId> stripes, long createdMillis) implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.HOUSEKEEPING, Trait.FOR_ALL_PARTITIONS);
+    }
+  }
 
   /**
    * Sets, in every partition, the placement groups in which no new stripe may be committed. A
    * command with such a stripe gets the same reply as one with a stripe below the GC watermark.
    */
-  record CloseGroups(ClosedGroups closed) implements Root<Reply.Done> {}
+  record CloseGroups(ClosedGroups closed) implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.FOR_ALL_PARTITIONS);
+    }
+  }
 
   /**
    * Records the feature level that all replicas support. It never falls. In a new store, the
    * command also begins the {@link Ledger}.
    */
-  record RaiseFeatureLevel(long level) implements Root<Reply.Done> {}
+  record RaiseFeatureLevel(long level) implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.FOR_ALL_PARTITIONS);
+    }
+  }
 
   /**
    * Gives the index its first time. If it has a time already, the command does nothing, but its log
    * entry advances that time like any other.
    */
-  record RecordTime(StoreTime first) implements Root<Reply.Done> {}
+  record RecordTime(StoreTime first) implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.HOUSEKEEPING);
+    }
+  }
 
   /**
    * Sets the store's time to that of the wall clocks, if they still show about the date that an
    * operator has checked.
    */
-  record ConfirmDate(Instant shown) implements Root<Reply.ConfirmDate> {}
+  record ConfirmDate(Instant shown) implements Root<Reply.ConfirmDate> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Acquires or renews the lease of the background leader; refused while another process holds it.
@@ -290,7 +471,13 @@ public sealed interface Command<R extends Reply> {
    * @param holder random id, new for each start of a process
    * @param durationMillis 0 releases the lease
    */
-  record AcquireLease(UUID holder, long durationMillis) implements Root<Reply.AcquireLease> {}
+  record AcquireLease(UUID holder, long durationMillis) implements Root<Reply.AcquireLease> {
+    @Override
+    public Set<Trait> traits() {
+      // A release wakes the cluster, so that another gateway takes the lease.
+      return durationMillis > 0 ? Set.of(Trait.HOUSEKEEPING) : Set.of();
+    }
+  }
 
   /**
    * Changes identities: users, groups, roles, policies. Refused unless the identity epoch is the
@@ -303,10 +490,20 @@ public sealed interface Command<R extends Reply> {
     public ChangeIdentities {
       documents = Map.copyOf(documents);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
   }
 
   /** Replaces a report unconditionally. Only older log entries have it; use {@link Reports}. */
-  record SaveReport(Report report) implements Root<Reply.Done> {}
+  record SaveReport(Report report) implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return report.isHousekeeping() ? Set.of(Trait.HOUSEKEEPING) : Set.of();
+    }
+  }
 
   /**
    * Replaces several reports at once, unless a report that the sender has read has changed. {@link
@@ -316,19 +513,44 @@ public sealed interface Command<R extends Reply> {
    * @param changes an empty text deletes its report
    */
   record ChangeReports(Map<String, String> expected, List<Report> changes)
-      implements Root<Reply.ChangeReports> {}
+      implements Root<Reply.ChangeReports> {
+    @Override
+    public Set<Trait> traits() {
+      if (changes.stream().allMatch(Report::isHousekeeping)) {
+        return Set.of(Trait.HOUSEKEEPING);
+      }
+      return changes.stream().allMatch(Report::isOfArchive)
+          ? Set.of(Trait.FOLLOWS_CHANGE)
+          : Set.of();
+    }
+  }
 
   /** Removes garbage rows whose extents have been erased. */
-  record RemoveGarbage(List<GarbageId> ids) implements Root<Reply.Done> {}
+  record RemoveGarbage(List<GarbageId> ids) implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.HOUSEKEEPING);
+    }
+  }
 
   /** Saves the progress of a lifecycle pass, replacing the previous one. */
-  record SaveLifecycleProgress(LifecycleProgress progress) implements Root<Reply.Done> {}
+  record SaveLifecycleProgress(LifecycleProgress progress) implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.HOUSEKEEPING);
+    }
+  }
 
   /**
    * Saves the progress of re-encoding a storage class. Ignored if that run was stopped, or a later
    * one has started.
    */
-  record SaveReencoding(Reencoding reencoding) implements Root<Reply.Done> {}
+  record SaveReencoding(Reencoding reencoding) implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.HOUSEKEEPING);
+    }
+  }
 
   /**
    * Begins the {@link Ledger} of one partition, and adds the next rows that are older than the
@@ -337,12 +559,22 @@ public sealed interface Command<R extends Reply> {
    *
    * @param rowCount the number of rows and extents to add
    */
-  record BuildLedger(int rowCount) implements Root<Reply.Done> {}
+  record BuildLedger(int rowCount) implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
+  }
 
   /** Removes entries from the re-encoding queue of one partition. */
   record RemoveQueuedVersions(List<Ledger.QueuedVersion> entries) implements Root<Reply.Done> {
     public RemoveQueuedVersions {
       entries = List.copyOf(entries);
+    }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.HOUSEKEEPING);
     }
   }
 
@@ -361,6 +593,11 @@ public sealed interface Command<R extends Reply> {
     public MoveStripes(long partition, ExtentReference reference, Extent from, Extent to) {
       this(partition, List.of(new ExtentMove(reference, List.of(from), List.of(to))));
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
   }
 
   /**
@@ -373,6 +610,11 @@ public sealed interface Command<R extends Reply> {
       implements Root<Reply.MoveStripes> {
     public MoveBodies {
       moves = List.copyOf(moves);
+    }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
     }
   }
 
@@ -389,7 +631,12 @@ public sealed interface Command<R extends Reply> {
 
   /** Removes one partition's saved replies of uploads completed at or before this moment. */
   record ForgetCompletedUploads(long beforeMillis, int limit)
-      implements Root<Reply.ForgetCompletedUploads> {}
+      implements Root<Reply.ForgetCompletedUploads> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.HOUSEKEEPING);
+    }
+  }
 
   /**
    * Removes some of one partition's tombstones from at or before this moment.
@@ -397,7 +644,12 @@ public sealed interface Command<R extends Reply> {
    * @param after empty at first, then as in the last reply
    */
   record ForgetTombstones(long beforeMillis, Optional<Tombstone.Position> after)
-      implements Root<Reply.ForgetTombstones> {}
+      implements Root<Reply.ForgetTombstones> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.HOUSEKEEPING);
+    }
+  }
 
   /**
    * Splits this partition. From this log entry on, a new one has the keys from this position on,
@@ -418,6 +670,11 @@ public sealed interface Command<R extends Reply> {
     public SplitPartition(KeyPosition from, UUID group, List<Partition.Replica> replicas) {
       this(from, group, replicas, 0);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX, Trait.CHANGES_RANGE);
+    }
   }
 
   /**
@@ -434,6 +691,11 @@ public sealed interface Command<R extends Reply> {
     public PlacePartition {
       replicas = List.copyOf(replicas);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
   }
 
   /**
@@ -445,24 +707,44 @@ public sealed interface Command<R extends Reply> {
    * @param leavesHalf true to leave half of what the partition does not use
    */
   record CollectShare(Quota.Holder holder, Quota quota, long round, boolean leavesHalf)
-      implements Root<Reply.CollectShare> {}
+      implements Root<Reply.CollectShare> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Sets this partition's share of a quota. Ignored if the quota has changed, or another round has
    * begun.
    */
   record GrantShare(Quota.Holder holder, Quota quota, long round, Query.Count limit)
-      implements Root<Reply.Done> {}
+      implements Root<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Returns a number that no partition has, in the root partition. */
-  record AssignPartitionNumber() implements Root<Reply.PartitionNumber> {}
+  record AssignPartitionNumber() implements Root<Reply.PartitionNumber> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Removes rows of keys that belong to another partition since a split.
    *
    * @param limit the most rows to remove; repeated until none is left
    */
-  record TrimPartition(int limit) implements Root<Reply.TrimPartition> {}
+  record TrimPartition(int limit) implements Root<Reply.TrimPartition> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Merges this partition away, so that its predecessor can {@linkplain TakePartition absorb} it.
@@ -470,7 +752,12 @@ public sealed interface Command<R extends Reply> {
    *
    * @param group its Raft group; the command is idempotent
    */
-  record EndPartition(UUID group) implements Root<Reply.EndPartition> {}
+  record EndPartition(UUID group) implements Root<Reply.EndPartition> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Absorbs the next partition, which was merged away. It is idempotent, also if several gateways
@@ -480,10 +767,20 @@ public sealed interface Command<R extends Reply> {
    * @param rows its rows, see {@link Query.ReadEndedPartition}
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record TakePartition(UUID group, byte[] rows) implements Root<Reply.TakePartition> {}
+  record TakePartition(UUID group, byte[] rows) implements Root<Reply.TakePartition> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.CHANGES_RANGE);
+    }
+  }
 
   record PutObject(BucketId bucket, ObjectKey key, NewObject object, Precondition precondition)
-      implements Keyspace<Reply.PutObject> {}
+      implements Keyspace<Reply.PutObject> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
+  }
 
   /**
    * Deletes an object. Without a version id, it deletes the current object, or adds a delete marker
@@ -502,11 +799,21 @@ public sealed interface Command<R extends Reply> {
     public DeleteObject(BucketId bucket, ObjectKey key, Precondition precondition) {
       this(bucket, key, VersionSelector.CURRENT, precondition, false);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
   }
 
   /** Adds a delete marker of another store as the newest version, in a versioned bucket. */
   record ImportDeleteMarker(BucketId bucket, ObjectKey key, ImportedVersion version)
-      implements Keyspace<Reply.ImportDeleteMarker> {}
+      implements Keyspace<Reply.ImportDeleteMarker> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
+  }
 
   /**
    * Copies an object without copying its bytes: the new object references the same stripes.
@@ -521,7 +828,12 @@ public sealed interface Command<R extends Reply> {
       CopyAttributes attributes,
       boolean copyAnnotations,
       Precondition precondition)
-      implements Keyspace<Reply.CopyObject> {}
+      implements Keyspace<Reply.CopyObject> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
+  }
 
   /**
    * The object to copy.
@@ -571,7 +883,12 @@ public sealed interface Command<R extends Reply> {
       ObjectKey source,
       Precondition precondition,
       Precondition sourcePrecondition)
-      implements Keyspace<Reply.RenameObject> {}
+      implements Keyspace<Reply.RenameObject> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Begins to rename an object to a key of another partition. Until {@link EndTransfer}, no other
@@ -588,7 +905,12 @@ public sealed interface Command<R extends Reply> {
       Precondition precondition,
       ObjectKey target,
       UploadId upload)
-      implements Keyspace<Reply.BeginTransfer> {}
+      implements Keyspace<Reply.BeginTransfer> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Ends a rename to another partition. Ignored if it has ended.
@@ -596,12 +918,22 @@ public sealed interface Command<R extends Reply> {
    * @param isCompleted true if the target exists, so that the source is removed
    */
   record EndTransfer(BucketId bucket, ObjectKey key, UploadId upload, boolean isCompleted)
-      implements Keyspace<Reply.Done> {}
+      implements Keyspace<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   record SetTags(BucketId bucket, ObjectKey key, VersionSelector version, List<Tag> tags)
       implements VersionChange {
     public SetTags {
       tags = List.copyOf(tags);
+    }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
     }
   }
 
@@ -620,6 +952,11 @@ public sealed interface Command<R extends Reply> {
     public SetGrants {
       grants = List.copyOf(grants);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
   }
 
   /** An empty retention removes the current one, if that is allowed. */
@@ -629,10 +966,20 @@ public sealed interface Command<R extends Reply> {
       VersionSelector version,
       Optional<Retention> retention,
       boolean bypassGovernance)
-      implements VersionChange {}
+      implements VersionChange {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   record SetLegalHold(BucketId bucket, ObjectKey key, VersionSelector version, boolean on)
-      implements VersionChange {}
+      implements VersionChange {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Stores the status of a version's replication to one target, and forgets those of former
@@ -646,7 +993,12 @@ public sealed interface Command<R extends Reply> {
       VersionSelector version,
       ReplicationMark mark,
       Optional<Change.Detail.NotReplicated> event)
-      implements VersionChange {}
+      implements VersionChange {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
+  }
 
   /**
    * Adds an annotation, or replaces the one with the same name.
@@ -667,6 +1019,11 @@ public sealed interface Command<R extends Reply> {
     public PutAnnotation {
       checksums = List.copyOf(checksums);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
   }
 
   /**
@@ -681,7 +1038,12 @@ public sealed interface Command<R extends Reply> {
       String name,
       boolean bypassGovernance,
       Precondition precondition)
-      implements VersionChange {}
+      implements VersionChange {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * @param contentId {@link ninebark.storagenode.StripeOwner#content} of the stripes of its parts;
@@ -753,6 +1115,11 @@ public sealed interface Command<R extends Reply> {
           List.of(),
           ObjectLock.NONE);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
   }
 
   /** Adds a durably stored part, or replaces the one with the same number. */
@@ -765,7 +1132,12 @@ public sealed interface Command<R extends Reply> {
       long length,
       List<Checksum> checksums,
       Content content)
-      implements Keyspace<Reply.PutPart> {}
+      implements Keyspace<Reply.PutPart> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
+  }
 
   /**
    * Creates an object from parts of an upload, in this order. The gateway has computed {@code etag}
@@ -795,10 +1167,20 @@ public sealed interface Command<R extends Reply> {
         Precondition precondition) {
       this(bucket, key, upload, parts, etag, checksums, precondition, Optional.empty());
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
   }
 
   record AbortUpload(BucketId bucket, ObjectKey key, UploadId upload)
-      implements Keyspace<Reply.AbortUpload> {}
+      implements Keyspace<Reply.AbortUpload> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Executes an expiration that a lifecycle rule requires, if the bucket's settings and the target
@@ -807,7 +1189,12 @@ public sealed interface Command<R extends Reply> {
    * @param bucketEpoch epoch of the bucket when the rule was evaluated
    */
   record Expire(BucketId bucket, ObjectKey key, long bucketEpoch, LifecycleTarget target)
-      implements Keyspace<Reply.Expire> {}
+      implements Keyspace<Reply.Expire> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Makes a version of an archive class readable for some days, or changes the duration of a
@@ -826,7 +1213,12 @@ public sealed interface Command<R extends Reply> {
       Duration delay,
       int days,
       Duration dayLength)
-      implements Keyspace<Reply.RestoreObject> {}
+      implements Keyspace<Reply.RestoreObject> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
+    }
+  }
 
   /**
    * Records an access to a version of INTELLIGENT_TIERING. Ignored for other classes and missing
@@ -835,7 +1227,12 @@ public sealed interface Command<R extends Reply> {
    * @param halfLife time after which accesses count half
    */
   record RecordAccess(BucketId bucket, ObjectKey key, VersionId version, Duration halfLife)
-      implements Keyspace<Reply.Done> {}
+      implements Keyspace<Reply.Done> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Moves a version to another storage class, as a lifecycle rule requires, if the bucket's
@@ -867,6 +1264,11 @@ public sealed interface Command<R extends Reply> {
         String to,
         NewLocation moved) {
       this(bucket, key, epoch, seen, from, to, moved, Optional.empty());
+    }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.GROWS_INDEX);
     }
   }
 

@@ -22,6 +22,34 @@ import ninebark.storagenode.record.Since;
  * completed before the query began.
  */
 public sealed interface Query<R> {
+  /** A property of a query on which the code that sends or evaluates it depends. */
+  enum Trait {
+    /** A lookup by key that nearly every request needs. It may share a message with others. */
+    SHORT,
+
+    /**
+     * The query needs only one read or one scan. So it needs no snapshot, because rows that change
+     * meanwhile cannot make its result inconsistent.
+     */
+    SINGLE_READ,
+
+    /** The replica answers from the size and the load of its partition. */
+    MEASURES_PARTITION,
+
+    /** A partition that was merged away still answers the query, instead of referring it. */
+    ANSWERED_AFTER_MERGE
+  }
+
+  /**
+   * Returns the traits of this query. There is no default, so that the author of a new record has
+   * to consider each trait. Traits are neither stored nor sent.
+   */
+  Set<Trait> traits();
+
+  default boolean has(Trait trait) {
+    return traits().contains(trait);
+  }
+
   /** A query that the root partition answers, unless it is sent to a certain partition. */
   sealed interface OfRoot<R> extends Query<R> {}
 
@@ -37,7 +65,12 @@ public sealed interface Query<R> {
   /** A query to which each partition may contribute. */
   sealed interface OfAllPartitions<R> extends Query<R> {}
 
-  record FindBucket(BucketName name) implements OfRoot<Optional<Bucket>> {}
+  record FindBucket(BucketName name) implements OfRoot<Optional<Bucket>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SHORT, Trait.SINGLE_READ);
+    }
+  }
 
   /**
    * Returns what every request needs to be authenticated and authorized.
@@ -78,6 +111,11 @@ public sealed interface Query<R> {
                   .map(info -> new FoundObject(info, Optional.empty()));
       return new AccessState(settings.identityEpoch(), settings.bucket(), Optional.of(found));
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SHORT);
+    }
   }
 
   /** Executes queries on the rows of objects. */
@@ -113,7 +151,12 @@ public sealed interface Query<R> {
   record FoundObject(ObjectInfo info, Optional<Content> content) {}
 
   /** Returns the identities that changed after an epoch, each in its newest state. */
-  record ListIdentityChanges(long afterEpoch, int limit) implements OfRoot<IdentityChanges> {}
+  record ListIdentityChanges(long afterEpoch, int limit) implements OfRoot<IdentityChanges> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * @param changes in the order of their epochs
@@ -132,14 +175,31 @@ public sealed interface Query<R> {
 
   /** Returns buckets of an owner, sorted by name. */
   record ListBuckets(AccountId owner, String prefix, String after, int limit)
-      implements OfRoot<List<Bucket>> {}
+      implements OfRoot<List<Bucket>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
-  record ReadDocument(BucketId bucket, DocumentName name) implements OfRoot<Optional<String>> {}
+  record ReadDocument(BucketId bucket, DocumentName name) implements OfRoot<Optional<String>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SHORT, Trait.SINGLE_READ);
+    }
+  }
 
   record HeadObject(BucketId bucket, ObjectKey key, VersionSelector version)
       implements OfKey<Lookup<ObjectInfo>> {
     public HeadObject(BucketId bucket, ObjectKey key) {
       this(bucket, key, VersionSelector.CURRENT);
+    }
+
+    @Override
+    public Set<Trait> traits() {
+      return version instanceof VersionSelector.Current
+          ? Set.of(Trait.SHORT, Trait.SINGLE_READ)
+          : Set.of(Trait.SHORT);
     }
   }
 
@@ -147,6 +207,13 @@ public sealed interface Query<R> {
       implements OfKey<Lookup<StoredObject>> {
     public ReadObject(BucketId bucket, ObjectKey key) {
       this(bucket, key, VersionSelector.CURRENT);
+    }
+
+    @Override
+    public Set<Trait> traits() {
+      return version instanceof VersionSelector.Current
+          ? Set.of(Trait.SHORT, Trait.SINGLE_READ)
+          : Set.of(Trait.SHORT);
     }
   }
 
@@ -161,6 +228,11 @@ public sealed interface Query<R> {
     public ReadVersions {
       versions = List.copyOf(versions);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
   }
 
   /**
@@ -174,6 +246,11 @@ public sealed interface Query<R> {
       implements OfKey<VersionReferences> {
     public ReadReferences {
       versions = List.copyOf(versions);
+    }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
     }
   }
 
@@ -203,6 +280,11 @@ public sealed interface Query<R> {
   record ReadBodies(BucketId bucket, List<VersionName> versions) implements OfKey<Bodies> {
     public ReadBodies {
       versions = List.copyOf(versions);
+    }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
     }
   }
 
@@ -265,11 +347,21 @@ public sealed interface Query<R> {
       String delimiter,
       Optional<VersionListing.Position> after,
       int limit)
-      implements OfRange<VersionListing> {}
+      implements OfRange<VersionListing> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Lists all versions and delete markers with their metadata. A page may be short. */
   record ListVersionStates(BucketId bucket, Optional<VersionListing.Position> after, int limit)
-      implements OfRange<VersionState.Page> {}
+      implements OfRange<VersionState.Page> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Lists tombstones. A page may be short. A version that was stored again still has its tombstone.
@@ -277,7 +369,12 @@ public sealed interface Query<R> {
    * @param after without a version, the listing begins with the first tombstone of this key
    */
   record ListTombstones(BucketId bucket, Optional<VersionListing.Position> after, int limit)
-      implements OfRange<Tombstone.Page> {}
+      implements OfRange<Tombstone.Page> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Lists the keys whose object differs from that at a moment of the past.
@@ -292,7 +389,12 @@ public sealed interface Query<R> {
       Instant moment,
       Optional<VersionListing.Position> after,
       int limit)
-      implements OfRange<ChangedObjects> {}
+      implements OfRange<ChangedObjects> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Lists all versions and delete markers with the properties that lifecycle rules evaluate.
@@ -301,7 +403,12 @@ public sealed interface Query<R> {
    */
   record ListLifecycleCandidates(
       BucketId bucket, String prefix, Optional<LifecycleCandidatePage.Position> after, int limit)
-      implements OfRange<LifecycleCandidatePage> {}
+      implements OfRange<LifecycleCandidatePage> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Lists the buckets of all owners that have this document, by id.
@@ -309,7 +416,12 @@ public sealed interface Query<R> {
    * @param after the listing continues after this bucket
    */
   record ListBucketsWithDocument(DocumentName document, Optional<BucketId> after, int limit)
-      implements OfRoot<List<Bucket>> {}
+      implements OfRoot<List<Bucket>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /**
    * Lists the buckets that have or had versions of INTELLIGENT_TIERING, by id.
@@ -317,28 +429,58 @@ public sealed interface Query<R> {
    * @param after the listing continues after this bucket
    */
   record ListTieredBuckets(Optional<BucketId> after, int limit)
-      implements OfAllPartitions<List<Bucket>> {}
+      implements OfAllPartitions<List<Bucket>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /**
    * Lists the buckets of all owners, by id.
    *
    * @param from the first bucket
    */
-  record ListAllBuckets(BucketId from, int limit) implements OfRoot<List<Bucket>> {}
+  record ListAllBuckets(BucketId from, int limit) implements OfRoot<List<Bucket>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /**
    * Returns the highest id that a bucket has ever had, or 0. Ids increase, and are never reused.
    */
-  record ReadLastBucket() implements OfRoot<Long> {}
+  record ReadLastBucket() implements OfRoot<Long> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Returns the newest re-encoding of each storage class. */
-  record ListReencodings() implements OfRoot<List<Reencoding>> {}
+  record ListReencodings() implements OfRoot<List<Reencoding>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /** Returns the progress of the newest lifecycle pass of a bucket; empty if there was none. */
-  record FindLifecycleProgress(BucketId bucket) implements OfRoot<Optional<LifecycleProgress>> {}
+  record FindLifecycleProgress(BucketId bucket) implements OfRoot<Optional<LifecycleProgress>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   record ReadAnnotation(BucketId bucket, ObjectKey key, VersionSelector version, String name)
-      implements OfKey<Lookup<Optional<Annotation>>> {}
+      implements OfKey<Lookup<Optional<Annotation>>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   record Annotation(VersionId version, AnnotationInfo info, Content content) {}
 
@@ -350,7 +492,12 @@ public sealed interface Query<R> {
       String prefix,
       String after,
       int limit)
-      implements OfKey<Lookup<AnnotationListing>> {}
+      implements OfKey<Lookup<AnnotationListing>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   record AnnotationListing(VersionId version, List<AnnotationInfo> annotations, boolean truncated) {
     public AnnotationListing {
@@ -363,14 +510,24 @@ public sealed interface Query<R> {
    * PartCursor}. A page may be short.
    */
   record ListStoredParts(Content.Parts content, int after, int limit)
-      implements OfKey<List<PartInfo>> {}
+      implements OfKey<List<PartInfo>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /**
    * Returns the parts of {@link Content.Parts} in order, beginning with the one that contains byte
    * {@code offset}. A page may be short.
    */
   record ReadParts(Content.Parts content, long offset, int limit)
-      implements OfKey<List<StoredPart>> {}
+      implements OfKey<List<StoredPart>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Locates the beginning of a byte range in {@link Content.Parts}. The slice has extents or inline
@@ -391,17 +548,32 @@ public sealed interface Query<R> {
               new ContentSlice(part.offset(), part.content()).narrow(offset, length, limit))
           : Optional.empty();
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SHORT);
+    }
   }
 
   /** Returns the part with this number, with all its extents. */
-  record ReadPart(Content.Parts content, int number) implements OfKey<Optional<StoredPart>> {}
+  record ReadPart(Content.Parts content, int number) implements OfKey<Optional<StoredPart>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SHORT);
+    }
+  }
 
   /**
    * @param delimiter empty for none
    * @param after the listing continues after this key or common prefix; empty for none
    */
   record ListObjects(BucketId bucket, String prefix, String delimiter, String after, int limit)
-      implements OfRange<Listing> {}
+      implements OfRange<Listing> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /**
    * Returns those of these keys that have neither an object nor a delete marker, so that the
@@ -411,14 +583,29 @@ public sealed interface Query<R> {
     public FindMissingKeys {
       keys = List.copyOf(keys);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
   }
 
   record FindUpload(BucketId bucket, ObjectKey key, UploadId upload)
-      implements OfKey<Optional<Upload>> {}
+      implements OfKey<Optional<Upload>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /** Returns the reply to a completed upload, while it is kept. */
   record FindCompletedUpload(BucketId bucket, ObjectKey key, UploadId upload)
-      implements OfKey<Optional<Reply.CompleteUpload.Completed>> {}
+      implements OfKey<Optional<Reply.CompleteUpload.Completed>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /**
    * Lists open uploads by key, then by id; {@code afterUpload} only applies to {@code afterKey}.
@@ -430,7 +617,12 @@ public sealed interface Query<R> {
       String afterKey,
       Optional<UploadId> afterUpload,
       int limit)
-      implements OfRange<UploadListing> {}
+      implements OfRange<UploadListing> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   record UploadListing(
       List<Upload> uploads,
@@ -444,15 +636,35 @@ public sealed interface Query<R> {
    * short.
    */
   record ListParts(BucketId bucket, ObjectKey key, UploadId upload, int after, int limit)
-      implements OfKey<List<PartInfo>> {}
+      implements OfKey<List<PartInfo>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
-  record CountObjects(BucketId bucket) implements OfAllPartitions<Count> {}
+  record CountObjects(BucketId bucket) implements OfAllPartitions<Count> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /** Returns what counts for the bucket's {@link Quota}. */
-  record MeasureUse(BucketId bucket) implements OfAllPartitions<Count> {}
+  record MeasureUse(BucketId bucket) implements OfAllPartitions<Count> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /** Returns the same for all buckets of an account together, and its quota. */
-  record MeasureAccount(AccountId account) implements OfAllPartitions<AccountUse> {}
+  record MeasureAccount(AccountId account) implements OfAllPartitions<AccountUse> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /**
    * Returns the excess of a new object or part of this length. Empty if it replaces one, because
@@ -461,7 +673,12 @@ public sealed interface Query<R> {
    * @param part empty for an object
    */
   record CheckQuota(BucketId bucket, ObjectKey key, Optional<PartOfUpload> part, long length)
-      implements OfAllPartitions<Optional<Quota.Excess>> {}
+      implements OfAllPartitions<Optional<Quota.Excess>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SHORT);
+    }
+  }
 
   record PartOfUpload(UploadId upload, int number) {}
 
@@ -483,7 +700,12 @@ public sealed interface Query<R> {
    * @param limit the most rows to read
    */
   record MeasureHeader(BucketId bucket, String header, Optional<RowPosition> from, int limit)
-      implements OfAllPartitions<HeaderUse> {}
+      implements OfAllPartitions<HeaderUse> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * @param resumeFrom position of the next page; empty at the end
@@ -503,18 +725,38 @@ public sealed interface Query<R> {
   record RowPosition(boolean isCurrent, byte[] row) {}
 
   /** Returns the reports whose names have this prefix, sorted by name. */
-  record ListReports(String prefix) implements OfRoot<List<Report>> {}
+  record ListReports(String prefix) implements OfRoot<List<Report>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
-  record ReadClusterMap() implements OfRoot<Optional<ClusterMap>> {}
+  record ReadClusterMap() implements OfRoot<Optional<ClusterMap>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Returns the cluster map if its epoch is higher than {@code epoch}. */
-  record ReadNewerClusterMap(long epoch) implements OfRoot<Optional<ClusterMap>> {}
+  record ReadNewerClusterMap(long epoch) implements OfRoot<Optional<ClusterMap>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Returns the changes of the cluster map after an epoch, or nothing if the whole map must be read
    * instead. Processes ask all the time.
    */
-  record ListClusterMapChanges(long epoch) implements OfRoot<Optional<List<ClusterMapDelta>>> {}
+  record ListClusterMapChanges(long epoch) implements OfRoot<Optional<List<ClusterMapDelta>>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Lists garbage older than {@code beforeMillis}, oldest first.
@@ -526,10 +768,20 @@ public sealed interface Query<R> {
     public ListGarbage(long beforeMillis, int limit) {
       this(Optional.empty(), beforeMillis, limit);
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
   }
 
   /** Returns the size of the garbage queue. */
-  record CountGarbage() implements OfAllPartitions<Count> {}
+  record CountGarbage() implements OfAllPartitions<Count> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /** Returns those of these stripes that the index references, including the garbage queue. */
   record FindKnownStripes(List<StripeId> stripes) implements OfAllPartitions<List<StripeId>> {
@@ -544,27 +796,62 @@ public sealed interface Query<R> {
       }
       return known;
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
   }
 
   /** Lists the packs that the index references, in the order of their ids. */
-  record ListPacks(Optional<StripeId> after, int limit) implements OfAllPartitions<List<PackUse>> {}
+  record ListPacks(Optional<StripeId> after, int limit) implements OfAllPartitions<List<PackUse>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Returns the given packs that a partition still references or has queued as garbage. */
-  record FindPacks(List<StripeId> packs) implements OfAllPartitions<List<PackUse>> {}
+  record FindPacks(List<StripeId> packs) implements OfAllPartitions<List<PackUse>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
-  record ReadLedgerStatus() implements OfAllPartitions<Ledger.Status> {}
+  record ReadLedgerStatus() implements OfAllPartitions<Ledger.Status> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
-  record ReadLedgerTotals() implements OfAllPartitions<Ledger.Totals> {}
+  record ReadLedgerTotals() implements OfAllPartitions<Ledger.Totals> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * The result is empty until {@link Command.BuildLedger} has counted the rows of earlier releases.
    */
   @Since(Ledger.Leftovers.LEVEL)
-  record ReadLeftovers() implements OfAllPartitions<Optional<Ledger.Leftovers>> {}
+  record ReadLeftovers() implements OfAllPartitions<Optional<Ledger.Leftovers>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Lists the stripes and packs of the {@link Ledger}, by placement group and then by id. */
   record ListStripes(Optional<Ledger.Position> after, int limit)
-      implements OfAllPartitions<List<Ledger.Stripe>> {}
+      implements OfAllPartitions<List<Ledger.Stripe>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Returns the references to some stripes or packs, from the {@link Ledger}. */
   record FindReferences(List<Ledger.Position> stripes)
@@ -588,18 +875,38 @@ public sealed interface Query<R> {
       }
       return all;
     }
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
   }
 
   /** Lists the packs in the compaction queue of one partition that have one of these ranks. */
   record ListQueuedPacks(int firstRank, int lastRank, Optional<Ledger.QueuedPack> after, int limit)
-      implements OfAllPartitions<List<Ledger.QueuedPack>> {}
+      implements OfAllPartitions<List<Ledger.QueuedPack>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Lists the re-encoding queue of one partition up to a time, oldest first. */
   record ListDueVersions(Optional<Ledger.QueuedVersion> after, long beforeMillis, int limit)
-      implements OfAllPartitions<List<Ledger.DueVersion>> {}
+      implements OfAllPartitions<List<Ledger.DueVersion>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Returns those of these stripes that more than one row references. */
-  record FindSharedStripes(List<StripeId> stripes) implements OfAllPartitions<List<StripeId>> {}
+  record FindSharedStripes(List<StripeId> stripes) implements OfAllPartitions<List<StripeId>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Lists all references to extents from a position on, in the order of {@link ExtentReference}.
@@ -608,7 +915,12 @@ public sealed interface Query<R> {
    *     rows is short
    */
   record ListReferences(ReferencePosition from, int limit)
-      implements OfAllPartitions<ReferencePage> {}
+      implements OfAllPartitions<ReferencePage> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * @param resumeFrom position for the next page; empty at the end
@@ -626,7 +938,12 @@ public sealed interface Query<R> {
    */
   @Since(ChangedBuckets.LEVEL)
   record ListChangedBuckets(ChangedBuckets.Subject subject, Optional<ChangedBuckets.Position> after)
-      implements OfRoot<ChangedBuckets> {}
+      implements OfRoot<ChangedBuckets> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Lists the change feeds of all buckets in one partition.
@@ -634,16 +951,31 @@ public sealed interface Query<R> {
    * @param after the listing continues after this bucket
    */
   record ListFeeds(Optional<BucketId> after, int limit)
-      implements OfAllPartitions<List<ChangeFeed>> {}
+      implements OfAllPartitions<List<ChangeFeed>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Returns the change feeds of a bucket in the order of their keys, after that of the root
    * partition. If a feed has changes that follow a split, the new partition's feed is there too.
    */
-  record FindFeeds(BucketId bucket) implements OfAllPartitions<List<ChangeFeed>> {}
+  record FindFeeds(BucketId bucket) implements OfAllPartitions<List<ChangeFeed>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Returns the change feed with the changes of this key, if the bucket has one. */
-  record FindFeed(BucketId bucket, ObjectKey key) implements OfKey<Optional<ChangeFeed>> {}
+  record FindFeed(BucketId bucket, ObjectKey key) implements OfKey<Optional<ChangeFeed>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Lists the changes of a feed in their order, those after this number. They may include some that
@@ -652,12 +984,27 @@ public sealed interface Query<R> {
    * @param partition number of the partition with the feed
    */
   record ListChanges(long partition, BucketId bucket, long after, int limit)
-      implements OfAllPartitions<List<Change>> {}
+      implements OfAllPartitions<List<Change>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
-  record ReadGcWatermark() implements OfRoot<Long> {}
+  record ReadGcWatermark() implements OfRoot<Long> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /** Returns the GC watermark that all partitions have reached: none accepts an older stripe. */
-  record ReadLowestGcWatermark() implements OfAllPartitions<Long> {}
+  record ReadLowestGcWatermark() implements OfAllPartitions<Long> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Returns those of these stripes that any partition regards as created at or after a time.
@@ -665,32 +1012,67 @@ public sealed interface Query<R> {
    * @see Command.RedateStripes
    */
   record FindStripesCreatedSince(List<StripeId> stripes, long sinceMillis)
-      implements OfAllPartitions<List<StripeId>> {}
+      implements OfAllPartitions<List<StripeId>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Counts the partitions that still have rows of others after a split. */
-  record CountUntrimmedPartitions() implements OfAllPartitions<Long> {}
+  record CountUntrimmedPartitions() implements OfAllPartitions<Long> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Lists renames to other partitions that began before this moment and are not finished. */
-  record ListTransfers(long beforeMillis) implements OfAllPartitions<List<Transfer>> {}
+  record ListTransfers(long beforeMillis) implements OfAllPartitions<List<Transfer>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Returns the range of the queried partition. */
-  record ReadPartitionBounds() implements OfRoot<PartitionBounds> {}
+  record ReadPartitionBounds() implements OfRoot<PartitionBounds> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Returns the rows of a partition that was merged away, for {@link Command.TakePartition}; empty
    * otherwise.
    */
-  record ReadEndedPartition() implements OfRoot<Optional<byte[]>> {}
+  record ReadEndedPartition() implements OfRoot<Optional<byte[]>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.ANSWERED_AFTER_MERGE);
+    }
+  }
 
   /** Returns the size and load of the queried partition. */
-  record MeasurePartition() implements OfRoot<PartitionUse> {}
+  record MeasurePartition() implements OfRoot<PartitionUse> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.MEASURES_PARTITION);
+    }
+  }
 
   /**
    * Returns the key at which a split would halve the queried partition; empty if it has only one.
    *
    * @param byLoad true to halve the requests instead of the bytes
    */
-  record FindMiddle(boolean byLoad) implements OfRoot<Optional<KeyPosition>> {}
+  record FindMiddle(boolean byLoad) implements OfRoot<Optional<KeyPosition>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.MEASURES_PARTITION);
+    }
+  }
 
   /**
    * Executes a query on one partition. The result may show sources of unfinished renames.
@@ -698,7 +1080,12 @@ public sealed interface Query<R> {
    * @param query as {@code QueryFormat} writes it
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record OfPartition(byte[] query) implements OfRoot<Share> {}
+  record OfPartition(byte[] query) implements OfRoot<Share> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * The contribution of one partition to the result of a query.
@@ -711,16 +1098,36 @@ public sealed interface Query<R> {
   record Share(byte[] response, Optional<Partition> next) {}
 
   /** Returns the clock that dates everything stored. */
-  record ReadClock() implements OfRoot<ClusterClock> {}
+  record ReadClock() implements OfRoot<ClusterClock> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /** Returns the store's time at the newest log entry; empty if the index has none yet. */
-  record ReadStoreTime() implements OfRoot<Optional<StoreTime>> {}
+  record ReadStoreTime() implements OfRoot<Optional<StoreTime>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ);
+    }
+  }
 
   /** Returns the wall clock of the queried replica's machine, in milliseconds since 1970. */
-  record ReadReplicaClock() implements OfReplica<Long> {}
+  record ReadReplicaClock() implements OfReplica<Long> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Returns the digest of what the queried replica has applied up to a recent entry. */
-  record ReadReplicaDigest(long logIndex) implements OfReplica<Optional<Long>> {}
+  record ReadReplicaDigest(long logIndex) implements OfReplica<Optional<Long>> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * A query that a follower would like to answer from its own rows. The result is empty if it may
@@ -735,28 +1142,63 @@ public sealed interface Query<R> {
    */
   @SuppressWarnings("ArrayRecordComponent")
   record OfFollower(String follower, long term, long appliedIndex, boolean isShort, byte[] query)
-      implements OfReplica<Optional<byte[]>> {}
+      implements OfReplica<Optional<byte[]>> {
+    @Override
+    public Set<Trait> traits() {
+      return isShort ? Set.of(Trait.SHORT) : Set.of();
+    }
+  }
 
   /** Returns the commands that the state machine of one partition failed to apply. */
-  record ReadFailedCommands() implements OfRoot<FailedCommands> {}
+  record ReadFailedCommands() implements OfRoot<FailedCommands> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ, Trait.ANSWERED_AFTER_MERGE);
+    }
+  }
 
   /** Returns the feature level that all replicas are known to support. */
-  record ReadFeatureLevel() implements OfRoot<Long> {}
+  record ReadFeatureLevel() implements OfRoot<Long> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of(Trait.SINGLE_READ, Trait.ANSWERED_AFTER_MERGE);
+    }
+  }
 
   /** Returns the feature level of the queried replica, which need not lead. */
-  record ReadReplicaFeatureLevel() implements OfReplica<Long> {}
+  record ReadReplicaFeatureLevel() implements OfReplica<Long> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Returns the bytes that the queried replica's device can store before its minimum free space is
    * reached.
    */
-  record ReadReplicaFreeSpace() implements OfReplica<Long> {}
+  record ReadReplicaFreeSpace() implements OfReplica<Long> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Returns the number of further partitions for which the queried replica's server has memory. */
-  record ReadReplicaRoom() implements OfReplica<Long> {}
+  record ReadReplicaRoom() implements OfReplica<Long> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /** Returns the AZ in the queried replica's own configuration. */
-  record ReadReplicaAz() implements OfReplica<String> {}
+  record ReadReplicaAz() implements OfReplica<String> {
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
+  }
 
   /**
    * Tells the queried replica's process for how long the sender stays awake, and returns the same
@@ -765,5 +1207,10 @@ public sealed interface Query<R> {
   @Since(ShareDemand.LEVEL)
   record ShareDemand(long awakeMillis) implements OfReplica<Long> {
     public static final int LEVEL = 4;
+
+    @Override
+    public Set<Trait> traits() {
+      return Set.of();
+    }
   }
 }

@@ -65,7 +65,10 @@ public final class IndexStateMachine {
     hasBudget = () -> RootState.featureLevelOf(before) >= WorkBudget.LEVEL;
     rangeChange =
         IntStream.range(0, entry.commands().size())
-            .filter(at -> changesRange(entry.commands().get(at)) && hasBudget.getAsBoolean())
+            .filter(
+                at ->
+                    entry.commands().get(at).has(Command.Trait.CHANGES_RANGE)
+                        && hasBudget.getAsBoolean())
             .findFirst();
     envelope = entry.envelope();
     repliesKey = RowKeys.replies(envelope.submitter(), envelope.sequence());
@@ -128,10 +131,6 @@ public final class IndexStateMachine {
     }
     cleanUp(batch);
     return new Outcome.Evaluated(replies, finish(batch, replies).over(before), List.of());
-  }
-
-  private static boolean changesRange(Command<?> command) {
-    return command instanceof Command.SplitPartition || command instanceof Command.TakePartition;
   }
 
   private boolean hasEnded(Rows rows, List<Reply> replies) {

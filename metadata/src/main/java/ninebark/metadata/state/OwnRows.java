@@ -35,13 +35,6 @@ public final class OwnRows implements Rows {
     isLast = bounds.next().isEmpty();
   }
 
-  /** Returns true if a partition that was merged away still executes the query. */
-  public static boolean isForMerged(Query<?> query) {
-    return query instanceof Query.ReadEndedPartition
-        || query instanceof Query.ReadFeatureLevel
-        || query instanceof Query.ReadFailedCommands;
-  }
-
   /** Returns the first row key of a partition in the families that are sorted by key. */
   public static byte[] startOf(PartitionBounds bounds) {
     return bounds.own().map(own -> rowOf(own.from())).orElseGet(() -> new byte[0]);

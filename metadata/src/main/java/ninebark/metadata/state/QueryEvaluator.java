@@ -36,46 +36,6 @@ import ninebark.storagenode.StripeId;
 
 /** Evaluates queries against one consistent state, each within a {@link WorkBudget}. */
 public record QueryEvaluator(Rows rows) {
-  /**
-   * Returns true if a query needs only one read or one scan. Such a query needs no snapshot,
-   * because rows that change meanwhile cannot make its result inconsistent.
-   */
-  public static boolean isSingleRead(Query<?> query) {
-    return switch (query) {
-      case Query.HeadObject q -> q.version() instanceof VersionSelector.Current;
-      case Query.ReadObject q -> q.version() instanceof VersionSelector.Current;
-      case Query.FindBucket _,
-          Query.ReadDocument _,
-          Query.ListBucketsWithDocument _,
-          Query.ListTieredBuckets _,
-          Query.ListAllBuckets _,
-          Query.ListReencodings _,
-          Query.FindLifecycleProgress _,
-          Query.ListStoredParts _,
-          Query.ListObjects _,
-          Query.FindUpload _,
-          Query.FindCompletedUpload _,
-          Query.ListUploads _,
-          Query.CountObjects _,
-          Query.MeasureUse _,
-          Query.MeasureAccount _,
-          Query.ListReports _,
-          Query.CountGarbage _,
-          Query.ReadGcWatermark _,
-          Query.ReadClock _,
-          Query.ReadStoreTime _,
-          Query.ReadFailedCommands _,
-          Query.ReadFeatureLevel _ ->
-          true;
-      case Query.OfRoot<?> _,
-          Query.OfReplica<?> _,
-          Query.OfKey<?> _,
-          Query.OfRange<?> _,
-          Query.OfAllPartitions<?> _ ->
-          false;
-    };
-  }
-
   /** The result has the type that the query declares. */
   @SuppressWarnings("unchecked")
   public <R> R evaluate(Query<R> query) {

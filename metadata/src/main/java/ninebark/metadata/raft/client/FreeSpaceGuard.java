@@ -165,7 +165,7 @@ public final class FreeSpaceGuard implements AutoCloseable {
    */
   public static void require(Command<?> command, Supplier<Optional<String>> fullReason)
       throws IndexFullException {
-    if (growsIndex(command)) {
+    if (command.has(Command.Trait.GROWS_INDEX)) {
       var reason = fullReason.get();
       if (reason.isPresent()) {
         throw new IndexFullException(reason.get());
@@ -253,87 +253,6 @@ public final class FreeSpaceGuard implements AutoCloseable {
   public static boolean hasRoom(int replicaCount, Collection<Long> freeBytes) {
     return freeBytes.stream().filter(bytes -> bytes > 0).count()
         >= replicaCount - (canSpareOne(replicaCount) ? 1 : 0);
-  }
-
-  /** Returns true if clients can fill the index with such commands. */
-  private static boolean growsIndex(Command<?> command) {
-    return switch (command) {
-      case Command.Requested(var _, var _, var inner) -> growsIndex(inner);
-      // PartitionedIndex has checked the command before it encoded it.
-      case Command.InPartition _ -> false;
-      case Command.Transferred(var _, var _, var inner) -> growsIndex(inner);
-      case Command.CopySetting(var _, var inner) -> growsIndex(inner);
-      case Command.CreateBucket _,
-          Command.ChangeIdentities _,
-          Command.PutDocument _,
-          Command.SetNotifications _,
-          Command.SetReplication _,
-          Command.ReplaceDocument _,
-          Command.PutObject _,
-          Command.ImportDeleteMarker _,
-          Command.CopyObject _,
-          Command.SetTags _,
-          Command.SetGrants _,
-          Command.ReportReplication _,
-          Command.PutAnnotation _,
-          Command.CreateUpload _,
-          Command.PutPart _,
-          Command.RestoreObject _,
-          Command.BuildLedger _,
-          Command.SplitPartition _,
-          Command.Transition _ ->
-          true;
-      case Command.SetVersioning _,
-          Command.SetLockSettings _,
-          Command.SetQuota _,
-          Command.SetAccountQuota _,
-          Command.DeleteDocument _,
-          Command.WatchChanges _,
-          Command.SaveReceived _,
-          Command.DeleteBucket _,
-          Command.DeleteClosedBucket _,
-          Command.CopyBucket _,
-          Command.FinishMigration _,
-          Command.PublishClusterMap _,
-          Command.ChangeClusterMap _,
-          Command.ReportGaps _,
-          Command.RaiseGcWatermark _,
-          Command.RedateStripes _,
-          Command.CloseGroups _,
-          Command.RecordTime _,
-          Command.ConfirmDate _,
-          Command.RaiseFeatureLevel _,
-          Command.AcquireLease _,
-          Command.RemoveGarbage _,
-          Command.SaveLifecycleProgress _,
-          Command.SaveReencoding _,
-          Command.RemoveQueuedVersions _,
-          Command.SaveReport _,
-          Command.ChangeReports _,
-          Command.RecordAccess _,
-          Command.MoveStripes _,
-          Command.MoveBodies _,
-          Command.ForgetCompletedUploads _,
-          Command.ForgetTombstones _,
-          Command.TrimPartition _,
-          Command.PlacePartition _,
-          Command.EndPartition _,
-          Command.TakePartition _,
-          Command.AssignPartitionNumber _,
-          Command.CollectShare _,
-          Command.GrantShare _,
-          Command.DeleteObject _,
-          Command.RenameObject _,
-          Command.BeginTransfer _,
-          Command.EndTransfer _,
-          Command.SetRetention _,
-          Command.SetLegalHold _,
-          Command.DeleteAnnotation _,
-          Command.CompleteUpload _,
-          Command.AbortUpload _,
-          Command.Expire _ ->
-          false;
-    };
   }
 
   @Override

@@ -54,7 +54,7 @@ public final class QueryBatcher {
   private record QueuedQuery(byte[] query, CompletableFuture<byte[]> response) {}
 
   <R> Response<R> query(Query<R> query) throws IOException {
-    if (!isShort(query)) {
+    if (!query.has(Query.Trait.SHORT)) {
       return client.query(query);
     }
     var queued = new QueuedQuery(QueryFormat.encode(query), new CompletableFuture<>());
@@ -72,19 +72,6 @@ public final class QueryBatcher {
     } catch (ExecutionException failed) {
       throw new IOException(Failures.describe(failed.getCause()), failed.getCause());
     }
-  }
-
-  /** Returns true for lookups by key that nearly every request needs. */
-  public static boolean isShort(Query<?> query) {
-    return query instanceof Query.FindBucket
-        || (query instanceof Query.OfFollower wrapped && wrapped.isShort())
-        || query instanceof Query.ReadAccessState
-        || query instanceof Query.HeadObject
-        || query instanceof Query.ReadObject
-        || query instanceof Query.ReadDocument
-        || query instanceof Query.ReadPart
-        || query instanceof Query.ReadSlice
-        || query instanceof Query.CheckQuota;
   }
 
   /** Sends queued queries, unless a batch is in flight that will soon return. */

@@ -8,7 +8,6 @@ import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.raft.MovedException;
 import ninebark.metadata.raft.RenamingException;
 import ninebark.metadata.raft.client.LeaderRetry;
-import ninebark.metadata.raft.client.QueryBatcher;
 import ninebark.metadata.raft.storage.ReplicaRows;
 
 /**
@@ -36,7 +35,7 @@ final class FollowerReads {
   static boolean canAnswer(Query<?> query) {
     return query instanceof Query.OfKey
         || query instanceof Query.OfRange
-        || (query instanceof Query.OfRoot && QueryBatcher.isShort(query));
+        || (query instanceof Query.OfRoot && query.has(Query.Trait.SHORT));
   }
 
   /**
@@ -57,7 +56,7 @@ final class FollowerReads {
                 rows.folder().replica(),
                 term,
                 applied.index(),
-                QueryBatcher.isShort(query),
+                query.has(Query.Trait.SHORT),
                 QueryFormat.encode(query)));
     return response.isEmpty()
         ? read(query)

@@ -427,7 +427,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   @Override
   public <R extends Reply> List<R> submitAll(List<? extends Command<R>> commands)
       throws IOException {
-    if (commands.size() == 1 && isForAll(commands.getFirst())) {
+    if (commands.size() == 1 && commands.getFirst().has(Command.Trait.FOR_ALL_PARTITIONS)) {
       return retried(() -> submitToAll(commands));
     }
     if (commands.size() == 1 && commands.getFirst() instanceof Command.EndPartition end) {
@@ -577,15 +577,6 @@ public final class PartitionedIndex implements Index, AutoCloseable {
             .filter(bucket -> bucket.id().equals(command.bucket()))
             .filter(bucket -> bucket.epoch() == remembered.bucket())
             .isPresent();
-  }
-
-  /** Returns true for commands that each partition needs. */
-  private static boolean isForAll(Command<?> command) {
-    return command instanceof Command.RaiseGcWatermark
-        || command instanceof Command.RedateStripes
-        || command instanceof Command.CloseGroups
-        || command instanceof Command.RaiseFeatureLevel
-        || command instanceof Command.SetAccountQuota;
   }
 
   /**

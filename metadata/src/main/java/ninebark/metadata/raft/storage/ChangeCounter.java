@@ -3,7 +3,6 @@ package ninebark.metadata.raft.storage;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.metadata.Command;
-import ninebark.metadata.Report;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.Rows;
@@ -47,12 +46,12 @@ public final class ChangeCounter {
           commands.get(at) instanceof Command.InPartition(var _, var inner)
               ? CommandFormat.decode(inner)
               : commands.get(at);
-      if (isHousekeeping(command)) {
+      if (command.has(Command.Trait.HOUSEKEEPING)) {
         continue;
       }
       if (!isInSnapshotBucket(command, rows)) {
         isChange = true;
-        isDemand = !isOfCopy(command);
+        isDemand = !command.has(Command.Trait.FOLLOWS_CHANGE);
       } else if (command instanceof Command.DeleteObject) {
         deletedFileCount.incrementAndGet();
       }
@@ -84,30 +83,5 @@ public final class ChangeCounter {
     return (command instanceof Command.PutObject || command instanceof Command.DeleteObject)
         && command instanceof Command.Keyspace<?> ofKey
         && PartitionState.bucket(rows, ofKey.bucket()).filter(SnapshotNames::isOwn).isPresent();
-  }
-
-  /** Backups, tiers and the partitions' copies of buckets follow changes, and are no new demand. */
-  private static boolean isOfCopy(Command<?> command) {
-    return command instanceof Command.CopyBucket
-        || (command instanceof Command.ChangeReports(var _, var changes)
-            && changes.stream().allMatch(Report::isOfArchive));
-  }
-
-  private static boolean isHousekeeping(Command<?> command) {
-    return command instanceof Command.RaiseGcWatermark
-        || command instanceof Command.RedateStripes
-        || command instanceof Command.RecordTime
-        // A release wakes the cluster, so that another gateway takes the lease.
-        || (command instanceof Command.AcquireLease(var _, long millis) && millis > 0)
-        || command instanceof Command.RemoveGarbage
-        || command instanceof Command.ForgetCompletedUploads
-        || command instanceof Command.ForgetTombstones
-        || command instanceof Command.SaveLifecycleProgress
-        || (command instanceof Command.SaveReport(var report) && report.isHousekeeping())
-        || (command instanceof Command.ChangeReports(var _, var changes)
-            && changes.stream().allMatch(Report::isHousekeeping))
-        || command instanceof Command.SaveReencoding
-        || command instanceof Command.WatchChanges
-        || command instanceof Command.RemoveQueuedVersions;
   }
 }

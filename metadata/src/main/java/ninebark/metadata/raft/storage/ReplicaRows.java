@@ -277,10 +277,10 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
 
   /** Evaluates a query on one of several partitions. */
   private <R> R evaluate(PartitionBounds range, Query<R> query) throws IOException {
-    if (range.hasEnded() && !OwnRows.isForMerged(query)) {
+    if (range.hasEnded() && !query.has(Query.Trait.ANSWERED_AFTER_MERGE)) {
       throw new MovedException(range.referral());
     }
-    if (isMeasurement(query)) {
+    if (query.has(Query.Trait.MEASURES_PARTITION)) {
       return measure(range, query);
     }
     if (query instanceof Query.ReadAccessState access && !access.readsObject()) {
@@ -318,19 +318,15 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
               Optional.empty());
       return typed(query, access.withObject(settings, this::live));
     }
-    if (QueryEvaluator.isSingleRead(query)) {
+    if (query.has(Query.Trait.SINGLE_READ)) {
       return live(query);
     }
-    if (isMeasurement(query)) {
+    if (query.has(Query.Trait.MEASURES_PARTITION)) {
       return measure(PartitionBounds.ALL, query);
     }
     try (var view = store.view()) {
       return new QueryEvaluator(view).evaluate(query);
     }
-  }
-
-  private static boolean isMeasurement(Query<?> query) {
-    return query instanceof Query.MeasurePartition || query instanceof Query.FindMiddle;
   }
 
   private <R> R measure(PartitionBounds range, Query<R> query) throws IOException {

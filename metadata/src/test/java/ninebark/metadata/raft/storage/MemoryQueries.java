@@ -42,7 +42,7 @@ public record MemoryQueries(Rows rows, Settings settings) {
   public // The result has the type that the query declares.
   <R> R evaluate(Query<R> query) throws IOException {
     var bounds = PartitionState.boundsOf(rows);
-    if (bounds.hasEnded() && !OwnRows.isForMerged(query)) {
+    if (bounds.hasEnded() && !query.has(Query.Trait.ANSWERED_AFTER_MERGE)) {
       throw new MovedException(Optional.empty());
     }
     RenamingException.requireNone(query, rows, bounds);
