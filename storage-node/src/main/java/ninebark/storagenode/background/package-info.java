@@ -12,7 +12,10 @@
  * <p>Background work yields to clients, whose bytes {@code ClientTraffic} counts. So that it does
  * not starve in a store that is always busy, a worker reports its {@code Backlog}, whose age raises
  * the worker's share of the drives. Each worker also declares how its {@code Cost} grows with the
- * stored data, and a test holds it to that. The remaining classes run the pieces of a round in
- * parallel or in turns.
+ * stored data, and a test holds it to that. {@code BandwidthLimit} paces the work that copies data.
+ *
+ * <p>The remaining classes run the pieces of a round in parallel or in turns. The three parallel
+ * ones differ in what a failure does to the other pieces: {@code ParallelKeys} interrupts them,
+ * {@code ParallelWork} completes those that have begun, and {@code ParallelTasks} runs them all.
  */
 package ninebark.storagenode.background;

@@ -25,13 +25,13 @@ import ninebark.gateway.remote.copy.BucketCopier;
 import ninebark.gateway.remote.copy.BucketCopier.PublicPolicies;
 import ninebark.gateway.remote.copy.Omission;
 import ninebark.gateway.remote.copy.SourceBucket;
-import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.remote.migration.CopyProgress;
 import ninebark.gateway.remote.migration.DifferenceReport;
 import ninebark.gateway.remote.migration.DifferenceReport.Kind;
 import ninebark.gateway.remote.migration.Migration;
 import ninebark.gateway.remote.migration.MinioTiers;
 import ninebark.gateway.remote.migration.StoreComparison;
+import ninebark.storagenode.background.BandwidthLimit;
 import ninebark.storagenode.units.Amounts;
 import ninebark.storagenode.units.ByteSize;
 import picocli.CommandLine.Command;
@@ -135,7 +135,8 @@ public final class MigrateCommand implements Callable<Integer> {
     try (var from = stores.openOld(environment);
         var to = stores.openNew(environment)) {
       var migration =
-          new Migration(from, to, new Throttle(limit.bytes()), stores.parallel(), publicPolicies());
+          new Migration(
+              from, to, new BandwidthLimit(limit.bytes()), stores.parallel(), publicPolicies());
       migration.copyBuckets(stores.buckets(from), stores::isNamed, this::report);
       if (migration.buckets().isEmpty()) {
         print(Omission.text(migration.omissions()));

@@ -11,6 +11,7 @@ import ninebark.gateway.client.S3Client;
 import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.message.Headers;
 import ninebark.storagenode.Interruptibly;
+import ninebark.storagenode.background.BandwidthLimit;
 
 /**
  * Reads a range of an object from the old store. If the connection breaks or stands still, it
@@ -26,7 +27,7 @@ public final class SourceStream extends InputStream {
   private final S3Client store;
   private final String target;
   private final ListedVersion version;
-  private final Throttle throttle;
+  private final BandwidthLimit throttle;
   private final long end;
   private final Duration idleTimeout;
 
@@ -48,7 +49,7 @@ public final class SourceStream extends InputStream {
       ListedVersion version,
       long start,
       long end,
-      Throttle throttle,
+      BandwidthLimit throttle,
       Duration idleTimeout) {
     this.store = store;
     this.target = target;

@@ -21,6 +21,7 @@ import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.protocol.request.MigrationHeader;
 import ninebark.gateway.s3.parameter.ImportHeaders;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
+import ninebark.storagenode.background.BandwidthLimit;
 import ninebark.storagenode.text.Texts;
 
 /** Copies single versions with their metadata, tags and locks to another store. Threads: safe. */
@@ -48,12 +49,12 @@ public final class VersionCopier {
   private final S3Client from;
   private final S3Client to;
   private final Headers mark;
-  private final Throttle throttle;
+  private final BandwidthLimit throttle;
 
   /**
    * @param mark the header that says why the copies are made
    */
-  public VersionCopier(S3Client from, S3Client to, Headers mark, Throttle throttle) {
+  public VersionCopier(S3Client from, S3Client to, Headers mark, BandwidthLimit throttle) {
     this.from = from;
     this.to = to;
     this.mark = mark;

@@ -1,6 +1,6 @@
 /**
  * The steps of comparing and copying between two S3 stores, both of which are reached as a client.
- * Most serve migrations, while replication uses the copying of settings and the {@link Throttle}.
+ * Most serve migrations, while replication uses only the copying of settings.
  *
  * <p>{@link Differences} lists both stores in the order of their keys, and {@link KeyComparison}
  * decides for each key which versions are missing or extra. {@link VersionCopier} copies one

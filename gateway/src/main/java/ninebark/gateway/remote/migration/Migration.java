@@ -20,10 +20,10 @@ import ninebark.gateway.remote.copy.Differences;
 import ninebark.gateway.remote.copy.Differences.ComparedKey;
 import ninebark.gateway.remote.copy.Omission;
 import ninebark.gateway.remote.copy.SourceBucket;
-import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.remote.copy.VersionCopier;
 import ninebark.gateway.remote.copy.VersioningNotice;
 import ninebark.gateway.remote.migration.DifferenceReport.Kind;
+import ninebark.storagenode.background.BandwidthLimit;
 import ninebark.storagenode.background.ParallelKeys;
 import ninebark.storagenode.failure.Failures;
 
@@ -58,7 +58,11 @@ public final class Migration {
    * @param publicPolicies as for {@link BucketCopier}
    */
   public Migration(
-      S3Client from, S3Client to, Throttle throttle, int parallel, PublicPolicies publicPolicies) {
+      S3Client from,
+      S3Client to,
+      BandwidthLimit throttle,
+      int parallel,
+      PublicPolicies publicPolicies) {
     this.from = from;
     this.to = to;
     this.copier = new VersionCopier(from, to, VersionCopier.MIGRATION, throttle);

@@ -23,7 +23,6 @@ import ninebark.gateway.protocol.document.TagSet;
 import ninebark.gateway.protocol.replication.ReplicationFormat;
 import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.remote.copy.SourceBucket;
-import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.StoredBytes;
 import ninebark.gateway.s3.parameter.ReplicationStatus;
@@ -46,6 +45,7 @@ import ninebark.metadata.VersionSelector;
 import ninebark.metadata.VersionState;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.background.BandwidthLimit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -151,7 +151,7 @@ final class BucketReplicator implements Consumer, RangeRepair.Sender {
       ReplicationProgress.Count count,
       int parallelCount,
       FairSemaphore memory,
-      Throttle throttle,
+      BandwidthLimit throttle,
       Resync resync) {
     this.index = index;
     this.bucket = bucket;

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
-import ninebark.gateway.remote.copy.Throttle;
 import ninebark.storagenode.Interruptibly;
+import ninebark.storagenode.background.BandwidthLimit;
 
 /**
  * The body of a request with one encoded record and its bytes, which are read while they are sent.
@@ -16,7 +16,7 @@ final class RecordStream extends InputStream {
   static final int WINDOW_BYTES = 1 << 20;
 
   private final VersionSender.Outgoing outgoing;
-  private final Throttle throttle;
+  private final BandwidthLimit throttle;
   private final Consumer<IOException> onUnreadable;
 
   /** The encoded record at first, then the bytes that end at {@link #offset}. */
@@ -32,7 +32,7 @@ final class RecordStream extends InputStream {
   RecordStream(
       byte[] encoded,
       VersionSender.Outgoing outgoing,
-      Throttle throttle,
+      BandwidthLimit throttle,
       Consumer<IOException> onUnreadable) {
     this.window = ByteBuffer.wrap(encoded);
     this.outgoing = outgoing;

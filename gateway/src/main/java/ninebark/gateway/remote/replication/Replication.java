@@ -28,7 +28,6 @@ import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.remote.copy.BucketCopier;
 import ninebark.gateway.remote.copy.BucketSetting;
-import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.s3.backend.StoredBytes;
 import ninebark.gateway.s3.targets.ComparisonFormat;
 import ninebark.gateway.s3.targets.RefusedCount;
@@ -46,6 +45,7 @@ import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.background.BandwidthLimit;
 import ninebark.storagenode.background.ClientTraffic;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,7 +102,7 @@ public final class Replication implements Consumers {
   private final Map<List<String>, Connection> connections = new ConcurrentHashMap<>();
 
   /** By place and bandwidth, because all buckets share one. */
-  private final Map<String, Throttle> throttles = new ConcurrentHashMap<>();
+  private final Map<String, BandwidthLimit> throttles = new ConcurrentHashMap<>();
 
   /** By place, so that one that does not respond delays no other. */
   private final Map<String, FairSemaphore> memory = new ConcurrentHashMap<>();
@@ -381,10 +381,12 @@ public final class Replication implements Consumers {
     return connection;
   }
 
-  private Throttle throttle(ReplicationTarget target) {
+  private BandwidthLimit throttle(ReplicationTarget target) {
     return throttles.computeIfAbsent(
         target.place() + " " + target.bandwidth(),
-        _ -> new Throttle(() -> target.bandwidth().at(LocalTime.now(ZoneId.systemDefault()))));
+        _ ->
+            new BandwidthLimit(
+                () -> (double) target.bandwidth().at(LocalTime.now(ZoneId.systemDefault()))));
   }
 
   @Override

@@ -20,7 +20,6 @@ import ninebark.gateway.protocol.replication.ReplicationRecord;
 import ninebark.gateway.protocol.replication.ReplicationRecord.Body;
 import ninebark.gateway.protocol.replication.ReplicationRecord.Version;
 import ninebark.gateway.protocol.request.ReplicationHeader;
-import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.s3.backend.EncryptionContext;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.ObjectKeys;
@@ -41,6 +40,7 @@ import ninebark.metadata.Query.VersionName;
 import ninebark.metadata.VersionSelector;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.background.BandwidthLimit;
 import ninebark.storagenode.background.ParallelKeys;
 import ninebark.storagenode.failure.Failures;
 
@@ -62,7 +62,7 @@ record VersionSender(
     ReplicationTarget target,
     S3Client client,
     FairSemaphore memory,
-    Throttle throttle) {
+    BandwidthLimit throttle) {
   static final String KMS_KEY_MISSING = "KMS.NotFoundException";
 
   /**

@@ -22,6 +22,7 @@ import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.ListedVersion;
 import ninebark.gateway.client.S3Client;
 import ninebark.gateway.http.message.Headers;
+import ninebark.storagenode.background.BandwidthLimit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -71,7 +72,8 @@ class SourceStreamTest {
   private static SourceStream stream(S3Client client, long bytes, Duration idleTimeout) {
     var version =
         new ListedVersion("k", ListedVersion.NO_ID, false, "e", bytes, Instant.EPOCH, "STANDARD");
-    return new SourceStream(client, "/bucket/k", version, 0, bytes, new Throttle(0), idleTimeout);
+    return new SourceStream(
+        client, "/bucket/k", version, 0, bytes, new BandwidthLimit(0), idleTimeout);
   }
 
   @Test

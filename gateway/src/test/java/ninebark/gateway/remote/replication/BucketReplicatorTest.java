@@ -27,7 +27,6 @@ import ninebark.gateway.client.S3Client;
 import ninebark.gateway.events.feed.ChangeRefusedException;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
-import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.s3.backend.StoredBytes;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.s3.targets.ReplicationProgress;
@@ -53,6 +52,7 @@ import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.FairSemaphore;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.Stripes;
+import ninebark.storagenode.background.BandwidthLimit;
 import ninebark.storagenode.fixture.MemoryStripes;
 import ninebark.storagenode.fixture.Pace;
 import org.assertj.core.api.ThrowingConsumer;
@@ -266,7 +266,7 @@ class BucketReplicatorTest {
               count,
               1,
               new FairSemaphore(1 << 20),
-              new Throttle(0),
+              new BandwidthLimit(0),
               _ -> {});
       test.accept(replica);
     } finally {
