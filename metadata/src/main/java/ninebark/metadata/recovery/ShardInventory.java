@@ -404,11 +404,11 @@ final class ShardInventory {
     var groups = new ArrayList<PlacementGroup>();
     schemes.forEach(
         (id, scheme) -> {
-          var blobs = new ArrayList<DiskId>();
+          var groupDisks = new ArrayList<DiskId>();
           for (int shard = 0; shard < scheme.n(); shard++) {
-            blobs.add(places.get(id).getOrDefault(shard, new DiskId(new UUID(0, shard))));
+            groupDisks.add(places.get(id).getOrDefault(shard, new DiskId(new UUID(0, shard))));
           }
-          groups.add(new PlacementGroup(id, scheme, blobs));
+          groups.add(new PlacementGroup(id, scheme, groupDisks));
         });
     return new ClusterMap(cluster, 0, locations, groups);
   }

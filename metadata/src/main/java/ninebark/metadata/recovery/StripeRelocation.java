@@ -140,9 +140,9 @@ final class StripeRelocation {
     var group = partial;
     for (int shard = 0; shard < partial.disks().size(); shard++) {
       if (!found.containsKey(partial.disks().get(shard))) {
-        var blobs = group.disks();
+        var groupDisks = group.disks();
         var azs =
-            blobs.stream()
+            groupDisks.stream()
                 .flatMap(disk -> snapshotMap.location(disk).stream())
                 .map(DiskLocation::az)
                 .toList();
@@ -151,7 +151,7 @@ final class StripeRelocation {
                     snapshotMap.disks().stream(),
                     found.values().stream()
                         .filter(disk -> snapshotMap.location(disk.disk()).isEmpty()))
-                .filter(disk -> !blobs.contains(disk.disk()) && !disk.isRetiring())
+                .filter(disk -> !groupDisks.contains(disk.disk()) && !disk.isRetiring())
                 .min(Comparator.comparingInt(disk -> Collections.frequency(azs, disk.az())));
         group = free.isPresent() ? group.withReplacement(shard, free.get().disk()) : group;
       }
