@@ -72,8 +72,12 @@ class DiskFullTest {
     }
   }
 
+  /**
+   * Writes about three times what the disks hold. They may be full for a moment, but no write has
+   * to wait for the 15 minutes for which overwritten data otherwise stays.
+   */
   @Test
-  void overwriting_the_same_objects_never_fills_the_disks() throws Exception {
+  void overwritten_data_is_erased_early_to_make_room_but_not_under_a_download() throws Exception {
     var disks = IntStream.range(0, 4).mapToObj(i -> folder.resolve("disk-" + i)).toList();
     for (var disk : disks) {
       Files.createDirectory(disk);
