@@ -48,6 +48,7 @@ import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.text.Phrase;
 import ninebark.storagenode.trace.Tracer;
 
 /** A running S3 endpoint with its optional website endpoint. Threads: safe. */
@@ -273,7 +274,7 @@ public final class Gateway implements Worker.Owner {
   }
 
   /** Returns the access logs and inventories that are refused by their targets or incomplete. */
-  public List<String> deliveryProblems() {
+  public List<Phrase> deliveryProblems() {
     return requests.refusals.recent();
   }
 

@@ -58,6 +58,7 @@ import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.fixture.MemoryStripes;
 import ninebark.storagenode.shard.RocksMemory;
+import ninebark.storagenode.text.Phrase;
 import ninebark.storagenode.trace.Tracer;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -163,7 +164,7 @@ public final class TestStore implements AutoCloseable {
 
   /** Returns the access logs and inventories that their target buckets refuse. */
   public List<String> deliveryProblems() {
-    return gateway.deliveryProblems();
+    return gateway.deliveryProblems().stream().map(Phrase::text).toList();
   }
 
   public ChangeSender notifications() {

@@ -24,6 +24,7 @@ import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.text.Phrase;
 import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -196,7 +197,7 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
   }
 
   /** Returns the state of the keys, with the parts that other workers know. */
-  KeyStatus status(Optional<String> serviceFault, List<String> deletions) {
+  KeyStatus status(Optional<String> serviceFault, List<Phrase> deletions) {
     var reports = new HashMap<>(published);
     members().forEach(name -> reports.putIfAbsent(name, ShareReport.NONE));
     data.secrets().ifPresent(own -> reports.put(ownName(), own.report()));

@@ -6,6 +6,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import ninebark.storagenode.text.Phrase;
 
 /**
  * Recent problems of access logs and inventories: a target bucket refused them, or lines were
@@ -16,7 +17,7 @@ import java.util.TreeMap;
 public final class DeliveryProblems {
   static final Duration MEMORY = Duration.ofMinutes(30);
 
-  private record Problem(Instant at, String reason) {}
+  private record Problem(Instant at, Phrase phrase) {}
 
   private final InstantSource clock;
   private final Map<String, Problem> problems = new TreeMap<>();
@@ -33,16 +34,21 @@ public final class DeliveryProblems {
   public synchronized void refused(String delivery, String target, String reason) {
     problems.put(
         delivery,
-        new Problem(clock.instant(), "cannot be stored in bucket " + target + ": " + reason));
+        new Problem(
+            clock.instant(),
+            Phrase.of(delivery, delivery + " cannot be stored in bucket " + target)
+                .withDetail(": " + reason)));
   }
 
   /** Records that a line did not fit into the memory for access logs. */
   synchronized void dropped(String bucket) {
+    var requests = "requests to bucket " + bucket;
     problems.put(
-        "requests to bucket " + bucket,
+        requests,
         new Problem(
             clock.instant(),
-            "are missing in its access log: its account had more lines than the gateway can hold"));
+            Phrase.of(requests, requests + " are missing in its access log")
+                .withDetail(": its account had more lines than the gateway can hold")));
   }
 
   /** Records an attempt that succeeded. */
@@ -51,11 +57,9 @@ public final class DeliveryProblems {
   }
 
   /** Returns a sentence without a full stop for each delivery that fails. */
-  public synchronized List<String> recent() {
+  public synchronized List<Phrase> recent() {
     var oldest = clock.instant().minus(MEMORY);
     problems.values().removeIf(problem -> problem.at().isBefore(oldest));
-    return problems.entrySet().stream()
-        .map(each -> each.getKey() + " " + each.getValue().reason())
-        .toList();
+    return problems.values().stream().map(Problem::phrase).toList();
   }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.metadata.RestoreHold;
+import ninebark.storagenode.text.Phrase;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -39,7 +40,19 @@ public record BackupStatus(
   private static final Duration CHECK_OVERDUE = Duration.ofDays(2);
 
   /** A problem, and the action that helps. */
-  public record Problem(String what, String remedy) {}
+  public record Problem(String what, String remedy, String key, String publicText) {
+    Problem(String key, String publicText, String remedy) {
+      this(Phrase.of(key, publicText), remedy);
+    }
+
+    Problem(Phrase phrase, String remedy) {
+      this(phrase.text(), remedy, phrase.key(), phrase.publicText());
+    }
+
+    public Phrase phrase() {
+      return new Phrase(key, what, publicText);
+    }
+  }
 
   static BackupStatus of(BackupPlan plan, BackupState state, boolean isRootKeySaved, Instant now)
       throws IOException {
@@ -54,12 +67,14 @@ public record BackupStatus(
     if (isOnHold) {
       problems.add(
           new Problem(
+              "hold",
               "receives no changes of the restored buckets, because they are on hold",
               "ninebark recover resume"));
     }
     if (completeUntil.isEmpty() || delay.compareTo(LATE) > 0) {
       problems.add(
           new Problem(
+              completeUntil.isEmpty() ? "incomplete" : "late",
               completeUntil.isEmpty()
                   ? "is not complete yet"
                   : "is " + Amounts.span(delay) + " behind",
@@ -74,6 +89,7 @@ public record BackupStatus(
             time ->
                 problems.add(
                     new Problem(
+                        "future",
                         "gives new restore points the future date "
                             + time
                             + ", because a clock was ahead",
@@ -82,7 +98,9 @@ public record BackupStatus(
     if (!isRootKeySaved) {
       problems.add(
           new Problem(
-              "needs a newer root key than the saved one", "ninebark keys root backup FILE"));
+              "root-key",
+              "needs a newer root key than the saved one",
+              "ninebark keys root backup FILE"));
     }
     return new BackupStatus(
         plan.access().url(),
@@ -108,7 +126,8 @@ public record BackupStatus(
     if (sent.role() != BackupState.Role.WRITER) {
       problems.add(
           new Problem(
-              "has stopped: " + new SecondWriterException().getMessage(),
+              Phrase.of("stopped", "has stopped")
+                  .withDetail(": " + new SecondWriterException().getMessage()),
               "on a copy, run 'ninebark backup stop'. On the real store, restore what it lacks, then run "
                   + takeOver));
     } else {
@@ -117,6 +136,7 @@ public record BackupStatus(
               time ->
                   problems.add(
                       new Problem(
+                          "rival",
                           "has a restore point that this store did not write (" + time + ")",
                           "stop the copy of this server, or replace the provider's access key if there is no copy; then run "
                               + takeOver)));
@@ -126,7 +146,7 @@ public record BackupStatus(
               reason ->
                   problems.add(
                       new Problem(
-                          "fails: " + reason,
+                          Phrase.of("failure", "fails").withDetail(": " + reason),
                           "repair the connection, or give 'ninebark backup start' a new access key")));
     }
     return problems;
@@ -142,23 +162,27 @@ public record BackupStatus(
             damage ->
                 problems.add(
                     new Problem(
-                        "has lost data at the provider: " + damage.first(),
+                        Phrase.of("damage", "has lost data at the provider")
+                            .withDetail(": " + damage.first()),
                         "'ninebark backup check' finds all that is lost, which is then uploaded again")));
     if (state.adopted(plan).isPresent()) {
       problems.add(
           new Problem(
+              "adopted",
               "continues restore points that may have been copied here, and has not yet read their data",
               "wait for the check that reads them, or run 'ninebark backup check'"));
     }
     if (plan.hasObjectLock() && (state.isUnprotected(plan) || state.haveLocksEnded(plan, now))) {
       problems.add(
           new Problem(
+              "unlocked",
               "has data that may not always have been locked, so Object Lock cannot protect it against a stolen key",
               "run 'ninebark backup stop', and start a backup in another folder"));
     }
     if (plan.hasObjectLock() && state.areLocksUnreadable(plan)) {
       problems.add(
           new Problem(
+              "locks-unreadable",
               "cannot verify its locks, because the provider refuses to show them",
               "give the provider's access key the right s3:GetObjectRetention, and run 'ninebark backup check'"));
     }
@@ -168,6 +192,7 @@ public record BackupStatus(
         .isPresent()) {
       problems.add(
           new Problem(
+              "key-version",
               "has no restore point under the newest root key yet, so a restore could not distinguish its restore points from forgeries under the replaced key",
               "wait for the next restore point, and do not stop the backup before that"));
     }
@@ -183,6 +208,7 @@ public record BackupStatus(
     if (written.unreadableCount() > 0) {
       problems.add(
           new Problem(
+              "unreadable",
               "lacks "
                   + Amounts.count(written.unreadableCount(), "object")
                   + " that this store cannot read",
@@ -191,6 +217,7 @@ public record BackupStatus(
     if (checked.filter(last -> last.problemCount() > 0).isPresent()) {
       problems.add(
           new Problem(
+              "check-failed",
               "had "
                   + Amounts.count(checked.get().problemCount(), "problem")
                   + " at its last check",
@@ -201,7 +228,7 @@ public record BackupStatus(
             .orElse(plan.requested())
             .plus(CHECK_OVERDUE)
             .isBefore(now)) {
-      problems.add(new Problem("has no recent check", "ninebark backup check"));
+      problems.add(new Problem("check-overdue", "has no recent check", "ninebark backup check"));
     }
     return problems;
   }

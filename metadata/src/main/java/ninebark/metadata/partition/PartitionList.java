@@ -15,6 +15,7 @@ import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Query;
 import ninebark.metadata.SplitLimits;
 import ninebark.metadata.SplitReason;
+import ninebark.storagenode.text.Phrase;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -67,11 +68,21 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
 
     /** Returns why the partition should be split, or cannot be; empty if it is fine. */
     public Optional<String> problem() {
+      return phrase().map(Phrase::text);
+    }
+
+    /** Returns the {@link #problem} for a finding. Its details may name a key. */
+    public Optional<Phrase> phrase() {
+      var key = reason().name();
       return switch (reason()) {
         case NONE -> Optional.empty();
-        case SIZE -> Optional.of("is too large: " + size());
-        case LOAD -> Optional.of("has too much load: " + load() + hot());
-        case HOT_KEY -> Optional.of("has a hot key, which no split can divide: " + load() + hot());
+        case SIZE -> Optional.of(Phrase.of(key, "is too large").withDetail(": " + size()));
+        case LOAD ->
+            Optional.of(Phrase.of(key, "has too much load").withDetail(": " + load() + hot()));
+        case HOT_KEY ->
+            Optional.of(
+                Phrase.of(key, "has a hot key, which no split can divide")
+                    .withDetail(": " + load() + hot()));
       };
     }
 

@@ -48,11 +48,11 @@ record Alert(
    * fail, which would be wrong by then.
    */
   static String headline(Finding finding) {
-    return Pattern.compile("; [^;]* may fail[^;]*").matcher(textOf(finding)).replaceFirst("");
+    return line(finding.alert().headline(), MAX_FINDING_LENGTH);
   }
 
   private static String textOf(Finding finding) {
-    return line(AlertRule.publicText(finding), MAX_FINDING_LENGTH);
+    return line(finding.alert().text(), MAX_FINDING_LENGTH);
   }
 
   /** Returns the first findings with their remedies, and the first critical one in any case. */

@@ -1,10 +1,9 @@
 package ninebark.deploy.admin.alerts;
 
-import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import ninebark.deploy.admin.status.Finding;
 import ninebark.deploy.admin.status.FindingText;
 
@@ -48,12 +47,18 @@ enum AlertRule {
   /** Begins the mark of any other problem that is not a failed part. */
   static final String PROBLEM = "problem ";
 
-  /** Matches the beginning of an amount, a date or a detail, but not the id or name of a part. */
-  private static final Pattern FIGURE_OR_DETAIL =
-      Pattern.compile("(^| )(\\d[\\d.,]*( |$)|\\d{4}-\\d\\d-)|[:;] | \\(");
+  /** The later stages of problems, which must not count as the end of their earlier stages. */
+  private static final Map<FindingText, FindingText> EARLIER_STAGES =
+      Map.of(
+          FindingText.REQUESTS_FAIL, FindingText.REQUESTS_FAILED,
+          FindingText.DISK_FAILING, FindingText.DISK_ERRORS_RISE,
+          FindingText.DISK_FULL, FindingText.DISK_ALMOST_FULL,
+          FindingText.CERTIFICATE_EXPIRED, FindingText.CERTIFICATE_EXPIRES,
+          // Open incidents of release 0.4.0 have this topic.
+          FindingText.SOURCE_SILENT, FindingText.SITE_NOT_VERIFIED);
 
-  /** Matches the device in the name of a disk, which can change with a reboot. */
-  private static final Pattern DEVICE = Pattern.compile(" \\(/dev/[^,)]*\\)|(\\()/dev/[^,)]*, ");
+  private static final Set<FindingText> HIDING_OTHERS =
+      Set.of(FindingText.INDEX_OFFLINE, FindingText.INDEX_UNWRITABLE, FindingText.STATUS_UNKNOWN);
 
   /** The time for which a finding must have lasted before it is sent. */
   final Duration delay;
@@ -63,70 +68,15 @@ enum AlertRule {
   }
 
   static AlertRule of(Finding finding) {
-    if (finding.level() == Finding.Level.OK) {
-      return NONE;
-    }
-    return switch (FindingText.valueOf(finding.kind())) {
-      case DISK_FAULTY,
-          DISK_OFFLINE,
-          DISK_WRITE_FAILED,
-          DISK_FAILED,
-          DISK_OF_NODE_FAILED,
-          DISK_TAKEN_OVER,
-          DISK_GIVEN_UP,
-          DATA_FOLDER_UNUSABLE ->
-          DRIVE;
-      case MACHINE_OFFLINE,
-          GATEWAY_OFFLINE,
-          INDEX_REPLICA_OFFLINE,
-          AZ_OFFLINE,
-          AZ_LOST,
-          NODE_FAILED,
-          NODE_TAKEN_OVER,
-          START_FAILS ->
-          MACHINE;
-      case LINK_DOWN,
-          MACHINE_SLOW,
-          DISK_AVOIDED,
-          REPLICA_IMPAIRED,
-          INDEX_OFFLINE,
-          INDEX_FULL,
-          INDEX_WAITS_FOR_DRIVES,
-          INDEX_UNWRITABLE,
-          STATUS_UNKNOWN,
-          PARTITION_DOWN,
-          OBJECTS_UNREADABLE,
-          NO_REDUNDANCY,
-          UPLOADS_FAIL,
-          DATA_FOLDER_NEEDED ->
-          IMPAIRMENT;
-      case LESS_REDUNDANCY,
-          FEWER_SHARDS,
-          REDUNDANCY_UNVERIFIED,
-          AZ_UNVERIFIED,
-          SHARDS_MISSING,
-          AZ_NEEDED,
-          MACHINES_NEEDED,
-          DISKS_RESTORED,
-          REPAIR_WAITS,
-          REPAIR_SUSPENDED,
-          SHARES_MISSING,
-          INDEX_MIRRORS_MISSING,
-          INDEX_REPLICA_LAGS,
-          PARTITION_REPLICA_OFFLINE,
-          MACHINE_REMOVED ->
-          CONSEQUENCE;
-      case REQUESTS_FAIL,
-          REQUESTS_FAILED,
-          WORKER_FAILS,
-          WORKER_LATE,
-          WORKER_BEHIND_CLIENTS,
-          SCRUB_LATE,
-          AUDIT_FAILS ->
-          SYMPTOM;
-      case DISK_ERRORS_RISE, DISK_FAILING -> DECAY;
-      case ONE_AZ, TWO_AZS, INDEX_IN_FEW_AZS, ALERTS_FAIL -> NONE;
-      default -> finding.level() == Finding.Level.CRITICAL ? OTHER_CRITICAL : OTHER_WARNING;
+    return switch (finding.category()) {
+      case DRIVE -> DRIVE;
+      case MACHINE -> MACHINE;
+      case IMPAIRMENT -> IMPAIRMENT;
+      case CONSEQUENCE -> CONSEQUENCE;
+      case SYMPTOM -> SYMPTOM;
+      case DECAY -> DECAY;
+      case NONE -> NONE;
+      case OTHER -> finding.level() == Finding.Level.CRITICAL ? OTHER_CRITICAL : OTHER_WARNING;
     };
   }
 
@@ -134,19 +84,11 @@ enum AlertRule {
     if (finding.cause() == Finding.Cause.TENANT) {
       return TENANTS;
     }
+    var kind = FindingText.valueOf(finding.kind());
     return switch (of(finding)) {
       case DRIVE, MACHINE, IMPAIRMENT, CONSEQUENCE -> FAULTS;
       case DECAY, SYMPTOM, OTHER_CRITICAL, OTHER_WARNING, NONE ->
-          switch (FindingText.valueOf(finding.kind())) {
-            // The later stage of a problem must not count as the end of the earlier one.
-            case REQUESTS_FAIL -> FindingText.REQUESTS_FAILED.name();
-            case DISK_FAILING -> FindingText.DISK_ERRORS_RISE.name();
-            case DISK_FULL -> FindingText.DISK_ALMOST_FULL.name();
-            case CERTIFICATE_EXPIRED -> FindingText.CERTIFICATE_EXPIRES.name();
-            // Open incidents of release 0.4.0 have this topic.
-            case SOURCE_SILENT -> FindingText.SITE_NOT_VERIFIED.name();
-            default -> finding.kind();
-          };
+          EARLIER_STAGES.getOrDefault(kind, kind).name();
     };
   }
 
@@ -156,17 +98,17 @@ enum AlertRule {
    *
    * <p>No open incident may hide another problem, so each finding has a mark of its own beside its
    * topic and level. A failed part keeps one mark through all its stages. Any other problem is
-   * identified by its kind and by its text up to the first figure or detail, because those change
-   * while it lasts. Only a consequence has no such mark, because its cause has one.
+   * identified by its kind and its subjects. Only a consequence has no such mark, because its cause
+   * has one.
    */
   static Set<String> marks(Finding finding) {
     var marks = new HashSet<>(Set.of(topic(finding)));
     if (of(finding) == DRIVE || of(finding) == MACHINE) {
-      marks.add("part " + DEVICE.matcher(finding.subject()).replaceFirst("$1"));
+      marks.add("part " + finding.alert().identity());
     } else if (FindingText.valueOf(finding.kind()) == FindingText.INDEX_FULL) {
       marks.add(FULL_INDEX);
     } else if (of(finding) != CONSEQUENCE) {
-      marks.add(PROBLEM + finding.kind() + " " + beforeFigureOrDetail(finding.what()));
+      marks.add(PROBLEM + finding.kind() + ":" + finding.alert().identity());
     }
     if (finding.level() == Finding.Level.CRITICAL) {
       marks.add(CRITICAL);
@@ -184,38 +126,17 @@ enum AlertRule {
 
   /** Returns true if other findings may be missing only because they cannot be determined. */
   static boolean hidesOthers(Finding finding) {
-    return switch (FindingText.valueOf(finding.kind())) {
-      case INDEX_OFFLINE, INDEX_UNWRITABLE, STATUS_UNKNOWN -> true;
-      default -> false;
-    };
+    return HIDING_OTHERS.contains(FindingText.valueOf(finding.kind()));
   }
 
-  /** Returns what was found, without the text of an error, which could name an object or a URL. */
-  static String publicText(Finding finding) {
-    boolean mayQuoteError =
-        switch (FindingText.valueOf(finding.kind())) {
-          case INDEX_OFFLINE -> true;
-          case SITE_LACKS_VERSIONS, SITE_NOT_VERIFIED, SOURCE_SILENT -> false;
-          default -> !topic(finding).equals(FAULTS);
-        };
-    return mayQuoteError
-        ? Pattern.compile("(?s)(, the last one because)?: .*")
-            .matcher(finding.what())
-            .replaceFirst("")
-        : finding.what();
-  }
-
-  private static String beforeFigureOrDetail(String what) {
-    var found = FIGURE_OR_DETAIL.matcher(what);
-    for (int from = 0; found.find(from); from = found.start() + 1) {
-      var before = what.substring(0, found.start());
-      boolean isId =
-          found.group(2) != null
-              && Stream.of("disk", "partition", "bucket", "account").anyMatch(before::endsWith);
-      if (!isId) {
-        return before;
-      }
-    }
-    return what;
+  /**
+   * Returns true if release 0.4.0 has stored this mark for a finding of the same kind, whose topic
+   * is now {@link #TENANTS}. Only the marks of that release have a space after the kind.
+   */
+  static boolean hasMovedToTenants(String mark, Finding finding) {
+    var kind = FindingText.valueOf(finding.kind());
+    var formerKind = kind == FindingText.WORKER_BEHIND_CLIENTS ? FindingText.WORKER_LATE : kind;
+    return finding.cause() == Finding.Cause.TENANT
+        && mark.startsWith(PROBLEM + formerKind.name() + " ");
   }
 }

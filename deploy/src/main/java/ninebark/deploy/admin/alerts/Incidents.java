@@ -63,7 +63,9 @@ final class Incidents {
   private List<Finding> findings = List.of();
   private Map<String, String> incarnations = Map.of();
 
-  /** Matches the part at the beginning of a finding about its failure. */
+  /**
+   * Matches the part that a stored headline names. This only shortens the title of an all-clear.
+   */
   private static final Pattern PART =
       Pattern.compile("^((?:disk|machine|node|gateway|AZ|index replica) \\S+)");
 
@@ -201,7 +203,7 @@ final class Incidents {
   }
 
   private static boolean isAbsenceOf(String name, Finding finding) {
-    return AlertRule.of(finding) == AlertRule.MACHINE && finding.subject().equals(name);
+    return AlertRule.of(finding) == AlertRule.MACHINE && finding.alert().identity().equals(name);
   }
 
   /** A planned stop explains neither a failed drive nor the absence of another machine. */
@@ -215,7 +217,7 @@ final class Incidents {
             .map(Map.Entry::getKey)
             .toList();
     return switch (AlertRule.of(finding)) {
-      case MACHINE -> away.contains(finding.subject());
+      case MACHINE -> away.contains(finding.alert().identity());
       case IMPAIRMENT, CONSEQUENCE, SYMPTOM -> !away.isEmpty();
       case DRIVE, DECAY, OTHER_CRITICAL, OTHER_WARNING, NONE -> false;
     };
@@ -280,9 +282,17 @@ final class Incidents {
     }
     topics.stream()
         .filter(topic -> open.containsKey(topic) && !decision.incidents.containsKey(topic))
+        .filter(topic -> !continuesAmongTenants(open.get(topic)))
         .map(topic -> allClear(topic, open.get(topic), decision.incidents, machine, now))
         .forEach(decision.alerts::add);
     return decision;
+  }
+
+  /** Returns true if an incident of release 0.4.0 has not ended, but only changed its topic. */
+  private boolean continuesAmongTenants(Incident incident) {
+    return incident.marks().stream()
+        .anyMatch(
+            mark -> findings.stream().anyMatch(one -> AlertRule.hasMovedToTenants(mark, one)));
   }
 
   private static Finding.Level levelOf(Incident incident) {
@@ -306,7 +316,7 @@ final class Incidents {
   private Map<String, String> failedDisks(String topic, Incident before) {
     var failed = new TreeMap<>(before.incarnations());
     for (var one : findingsOf(topic)) {
-      var name = Pattern.compile(" \\([^(]*$").matcher(one.subject()).replaceFirst("");
+      var name = one.alert().disk();
       if (AlertRule.of(one) == AlertRule.DRIVE && incarnations.containsKey(name)) {
         failed.putIfAbsent(name, incarnations.get(name));
       }

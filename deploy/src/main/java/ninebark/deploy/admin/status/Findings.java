@@ -32,6 +32,7 @@ import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.Hardware;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.FaultTolerance;
+import ninebark.storagenode.text.Phrase;
 import ninebark.storagenode.units.Amounts;
 
 /** Derives from a snapshot what an operator should know, and the command that helps. Pure. */
@@ -194,7 +195,7 @@ final class Findings {
   }
 
   private void tier(TierStatus tier) {
-    tier.problems().forEach(problem -> report(FindingText.TIER_PROBLEM, tier.name(), problem));
+    tier.phrases().forEach(problem -> report(FindingText.TIER_PROBLEM, tier.name(), problem));
     if (tier.problems().isEmpty()) {
       report(FindingText.TIER_CHECKED, tier.name(), lastCheck(tier.checked()));
     }
@@ -207,7 +208,7 @@ final class Findings {
   }
 
   private void backup(BackupStatus backup) {
-    backup.problems().forEach(problem -> report(FindingText.BACKUP_PROBLEM, problem.what()));
+    backup.problems().forEach(problem -> report(FindingText.BACKUP_PROBLEM, problem.phrase()));
     if (backup.problems().isEmpty()) {
       report(
           FindingText.BACKUP_CHECKED,
@@ -550,8 +551,10 @@ final class Findings {
     if (deletions.size() > SHOWN_KEYS) {
       report(
           FindingText.KEY_DELETION,
-          "further KMS keys will be destroyed (%d); 'ninebark keys kms list' shows them"
-              .formatted(deletions.size() - SHOWN_KEYS));
+          Phrase.of(
+              "further",
+              "further KMS keys will be destroyed (%d); 'ninebark keys kms list' shows them"
+                  .formatted(deletions.size() - SHOWN_KEYS)));
     }
     if (!keys.hasBackup()) {
       boolean isOverdue = keys.isBackupDue() && hasSeveralDrives();
@@ -580,7 +583,7 @@ final class Findings {
   private void partitions() {
     for (var partition : snapshot.trouble().partitions()) {
       partition
-          .problem()
+          .phrase()
           .ifPresent(problem -> report(FindingText.PARTITION_BUSY, partition.number(), problem));
       for (var replica : new TreeSet<>(partition.use().voters().lagging())) {
         report(
@@ -876,8 +879,8 @@ final class Findings {
   }
 
   /** Returns what an operator needs to find a disk. */
-  private String name(DiskLocation place) {
-    return name(place.withDrive(snapshot.drive(place)), snapshot.hasLocalDisks());
+  private DiskSubject name(DiskLocation place) {
+    return DiskSubject.of(place.withDrive(snapshot.drive(place)), snapshot.hasLocalDisks());
   }
 
   /** Returns the name of a disk for the commands. */

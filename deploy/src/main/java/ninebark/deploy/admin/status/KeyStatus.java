@@ -3,6 +3,7 @@ package ninebark.deploy.admin.status;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.storagenode.text.Phrase;
 
 /**
  * The state of the encryption keys.
@@ -20,7 +21,7 @@ public record KeyStatus(
     boolean hasBackup,
     boolean isSaved,
     Optional<String> serviceFault,
-    List<String> deletions,
+    List<Phrase> deletions,
     boolean isBackupDue,
     int versionCount,
     Map<String, ShareReport> shares) {

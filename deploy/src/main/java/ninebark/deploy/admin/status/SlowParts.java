@@ -51,7 +51,7 @@ public record SlowParts(Set<DiskId> disks, Map<String, String> replicas) {
                 place ->
                     found.add(
                         FindingText.DISK_AVOIDED.with(
-                            Findings.name(place, snapshot.hasLocalDisks()))));
+                            DiskSubject.of(place, snapshot.hasLocalDisks()))));
           }
         });
     return found;

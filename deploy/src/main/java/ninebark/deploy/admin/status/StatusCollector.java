@@ -65,6 +65,7 @@ import ninebark.storagenode.background.Workers;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.metrics.GaugeTable;
 import ninebark.storagenode.placement.FailedDisks;
+import ninebark.storagenode.text.Phrase;
 import ninebark.storagenode.wire.StorageNodes;
 
 /**
@@ -150,7 +151,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<Optional<String>> auditFailure,
       Supplier<List<String>> uncopiedAudit,
       Supplier<List<ChangeSender.Failure>> unsent,
-      Supplier<List<String>> refused,
+      Supplier<List<Phrase>> refused,
       Supplier<Optional<BackupStatus>> backup,
       Supplier<List<TierStatus>> tiers,
       Supplier<List<SiteStatus>> sites,

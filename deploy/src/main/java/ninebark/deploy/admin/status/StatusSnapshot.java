@@ -37,6 +37,7 @@ import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.text.Phrase;
 
 /**
  * The state of the store at one moment, as one process sees it.
@@ -115,7 +116,7 @@ record StatusSnapshot(
       Optional<String> auditFailure,
       List<String> uncopiedAudit,
       List<ChangeSender.Failure> unsent,
-      List<String> refused,
+      List<Phrase> refused,
       List<String> migrating,
       List<PartitionList.Row> partitions,
       Optional<BackupStatus> backup,

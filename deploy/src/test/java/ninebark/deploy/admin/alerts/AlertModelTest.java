@@ -22,6 +22,7 @@ import ninebark.deploy.admin.status.Finding;
 import ninebark.deploy.admin.status.FindingText;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.fixture.Seeds;
+import ninebark.storagenode.text.Phrase;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -371,11 +372,13 @@ class AlertModelTest {
           pass(HOUR);
         }
         case SECOND_BACKUP_PROBLEM -> {
-          common.add(FindingText.BACKUP_PROBLEM.with("is 90 min behind"));
+          common.add(FindingText.BACKUP_PROBLEM.with(Phrase.of("late", "is 90 min behind")));
           expectWithin(6 * MINUTE, "behind");
-          common.set(0, FindingText.BACKUP_PROBLEM.with("is 2 h behind"));
+          common.set(0, FindingText.BACKUP_PROBLEM.with(Phrase.of("late", "is 2 h behind")));
           pass(HOUR);
-          common.add(FindingText.BACKUP_PROBLEM.with("has lost data at the provider: diary.txt"));
+          common.add(
+              FindingText.BACKUP_PROBLEM.with(
+                  Phrase.of("damage", "has lost data at the provider").withDetail(": diary.txt")));
           expectWithin(6 * MINUTE, "has lost data");
         }
         default -> {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import ninebark.deploy.admin.status.DiskSubject;
 import ninebark.deploy.admin.status.Finding;
 import ninebark.deploy.admin.status.FindingText;
 import ninebark.gateway.services.admin.AdminJson;
@@ -42,7 +43,11 @@ class AllClearTest {
     run(
         Map.of("/mnt/d4", "old"),
         FindingText.DISK_FAULTY.with(
-            "/mnt/d4 (/dev/sdd, serial 7)", "is offline", "I/O errors", "", "replace it"));
+            new DiskSubject("/mnt/d4 (/dev/sdd, serial 7)", "/mnt/d4 (serial 7)", "/mnt/d4"),
+            "is offline",
+            "I/O errors",
+            "",
+            "replace it"));
     run(Map.of(name, incarnation));
     assertThat(sent).hasSize(2);
     assertThat(sent.getLast().title())
@@ -68,5 +73,38 @@ class AllClearTest {
     open = Map.of("faults", AdminJson.read(stored, AlertState.Incident.class));
     run(Map.of("/mnt/d4", "new"));
     assertThat(sent.getLast().title()).endsWith("RESOLVED: disk /mnt/d4 needs no more attention");
+  }
+
+  private void openInPreviousRelease(String topic, String mark) {
+    var witnesses = Map.of("a", Set.of(topic, mark));
+    open =
+        Map.of(
+            topic,
+            new AlertState.Incident("old", Instant.EPOCH, Instant.EPOCH, witnesses, Map.of()));
+  }
+
+  @Test
+  void an_upgrade_neither_ends_nor_repeats_the_incident_of_a_failed_drive() {
+    openInPreviousRelease("faults", "part /mnt/d4 (serial 7)");
+    var disk = new DiskSubject("/mnt/d4 (/dev/sdd, serial 7)", "/mnt/d4 (serial 7)", "/mnt/d4");
+    run(Map.of(), FindingText.DISK_OFFLINE.with(disk, "server", "/mnt/d4"));
+    assertThat(sent).isEmpty();
+    assertThat(open).containsOnlyKeys("faults");
+  }
+
+  @Test
+  void after_an_upgrade_another_problem_is_announced_once_more_and_stays_open() {
+    openInPreviousRelease("SCRUB_LATE", "problem SCRUB_LATE scrubbing is late");
+    run(Map.of(), FindingText.SCRUB_LATE.with("20 d"));
+    assertThat(sent).extracting(Alert::type).containsExactly(Alert.Type.ALERT);
+    assertThat(open).containsOnlyKeys("SCRUB_LATE");
+  }
+
+  @Test
+  void an_incident_that_an_upgrade_moves_to_the_tenants_gets_no_false_all_clear() {
+    openInPreviousRelease("QUOTA_ALMOST_FULL", "problem QUOTA_ALMOST_FULL bucket photos uses");
+    run(Map.of(), FindingText.QUOTA_ALMOST_FULL.with("bucket photos", "95 %", ""));
+    assertThat(sent).extracting(Alert::type).containsExactly(Alert.Type.ALERT);
+    assertThat(open).containsOnlyKeys(AlertRule.TENANTS);
   }
 }

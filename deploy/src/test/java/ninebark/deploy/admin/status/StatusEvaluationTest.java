@@ -1,6 +1,7 @@
 package ninebark.deploy.admin.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -51,6 +52,7 @@ import ninebark.storagenode.background.Backlog;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.text.Phrase;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -86,7 +88,7 @@ class StatusEvaluationTest {
     private Optional<Instant> certificateExpiry = Optional.empty();
     private KeyStatus keys = KeyStatus.OK;
     private DurabilityStatus durability = DurabilityStatus.OK;
-    private List<String> refused = List.of();
+    private List<Phrase> refused = List.of();
     private List<PartitionList.Row> partitions = List.of();
     private FailedCommandMonitor.Count failedCommands = FailedCommandMonitor.Count.NONE;
     private final TreeMap<String, Worker.Status> workers = new TreeMap<>();
@@ -336,8 +338,9 @@ class StatusEvaluationTest {
     fails(3, DiskState.OFFLINE, DiskFault.MISSING);
     var now = evaluated();
     assertThat(now.findings())
+        .extracting(Finding::level, Finding::what, Finding::remedy, Finding::kind, Finding::subject)
         .containsExactly(
-            new Finding(
+            tuple(
                 Finding.Level.WARNING,
                 "disk /mnt/d3 (/dev/sdd1, serial WD-3) is offline: its folder is gone or no longer"
                     + " mounted; 1 more drive may fail without data loss",
@@ -399,8 +402,9 @@ class StatusEvaluationTest {
     assertThat(evaluated().findings())
         .noneMatch(finding -> finding.remedy().contains("replace"))
         .filteredOn(finding -> finding.what().contains("offline"))
+        .extracting(Finding::level, Finding::what, Finding::remedy, Finding::kind, Finding::subject)
         .containsExactly(
-            new Finding(
+            tuple(
                 Finding.Level.WARNING,
                 "AZ az-2 with 2 nodes is offline: connection refused",
                 "bring it back; if it will not return, run 'ninebark node fail' for each of node-1, node-5",
@@ -1062,7 +1066,10 @@ class StatusEvaluationTest {
     trouble =
         only(
             all ->
-                all.refused = List.of("the access log of bucket web cannot be stored", "another"));
+                all.refused =
+                    List.of(
+                        Phrase.of("web", "the access log of bucket web cannot be stored"),
+                        Phrase.of("other", "another")));
     assertThat(evaluated().headline())
         .startsWith("WARNING: the access log of bucket web cannot be stored; 1 other fails");
   }

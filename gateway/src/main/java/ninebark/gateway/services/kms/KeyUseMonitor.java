@@ -17,6 +17,7 @@ import ninebark.metadata.Query.Count;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.text.Phrase;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -108,17 +109,19 @@ public final class KeyUseMonitor implements Worker.Owner, AutoCloseable {
   }
 
   /** Returns descriptions of the keys that will be destroyed, those with most data first. */
-  public List<String> deletions() {
+  public List<Phrase> deletions() {
     return pending.values().stream()
         .sorted(Comparator.comparingLong(KeyUse::bytes).reversed().thenComparing(KeyUse::arn))
         .map(
             key ->
-                "KMS key %s will be destroyed at %s, and with it %s (%s)"
-                    .formatted(
-                        key.id(),
-                        key.deletion().orElseThrow(),
-                        Amounts.count(key.objects(), "object"),
-                        Amounts.bytes(key.bytes())))
+                Phrase.of(
+                    key.id(),
+                    "KMS key %s will be destroyed at %s, and with it %s (%s)"
+                        .formatted(
+                            key.id(),
+                            key.deletion().orElseThrow(),
+                            Amounts.count(key.objects(), "object"),
+                            Amounts.bytes(key.bytes()))))
         .toList();
   }
 
