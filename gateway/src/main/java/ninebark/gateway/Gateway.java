@@ -163,7 +163,10 @@ public final class Gateway implements Worker.Owner {
             KEY_USES_INTERVAL,
             () -> {
               // The keys of monitors and of other sites must not wake an idle server.
-              if (index.activity().withoutRest(KEY_USES_INTERVAL.multipliedBy(2)).isPositive()) {
+              if (index
+                  .activity()
+                  .withoutIdlePeriod(KEY_USES_INTERVAL.multipliedBy(2))
+                  .isPositive()) {
                 requests.identities.storeKeyUses();
               }
               return KEY_USES_INTERVAL;

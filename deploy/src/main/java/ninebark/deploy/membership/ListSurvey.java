@@ -74,15 +74,15 @@ final class ListSurvey {
    * Asks the members that are due.
    *
    * @param isIndexRead false if this machine's own copy may be outdated, so that it proves nothing
-   * @param isResting true to let agreements last, because the question wakes a member
+   * @param isIdle true to let agreements last, because the question wakes a member
    */
-  void update(boolean isIndexRead, boolean isResting) throws IOException {
+  void update(boolean isIndexRead, boolean isIdle) throws IOException {
     var list = file.get().machines();
     if (!list.equals(compared)) {
       compared = list;
       agreed.clear();
     }
-    agreed.values().removeIf(end -> !isResting && end.left().isZero());
+    agreed.values().removeIf(end -> !isIdle && end.left().isZero());
     var replies =
         exchange.askForLists(
             one -> isOnlyGateway(one) || (isIndexRead && !agreed.containsKey(one.key())));

@@ -176,7 +176,7 @@ public final class Member implements Worker.Owner, AutoCloseable {
         && (nextProbe.left().isZero()
             || survey.hasNewList()
             || !survey.silentGateways().isEmpty())) {
-      survey.update(isIndexRead(), activity.isResting());
+      survey.update(isIndexRead(), activity.isIdle());
       nextProbe = Deadline.after(PROBE_INTERVAL);
     }
     if (mustReportDisks) {

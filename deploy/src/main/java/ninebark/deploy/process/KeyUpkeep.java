@@ -135,8 +135,7 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
             }
           });
     }
-    if (!hasBackup()
-        && (roundCount++ % ROUNDS_PER_SEARCH == 0 || data.index.activity().isResting())) {
+    if (!hasBackup() && (roundCount++ % ROUNDS_PER_SEARCH == 0 || data.index.activity().isIdle())) {
       isBackupDue = holdsDataAfterSetup();
     }
   }

@@ -24,7 +24,7 @@ final class ProcessMetrics {
     new ProcessorMetrics().bindTo(meters);
     new FileDescriptorMetrics().bindTo(meters);
     new UptimeMetrics().bindTo(meters);
-    Gauge.builder("ninebark.resting", () -> activity.isResting() ? 1 : 0)
+    Gauge.builder("ninebark.resting", () -> activity.isIdle() ? 1 : 0)
         .description("1 if the store has had no request, command or repair for a minute")
         .register(meters);
   }

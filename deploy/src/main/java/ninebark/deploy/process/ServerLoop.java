@@ -102,7 +102,7 @@ public record ServerLoop(
     try (var process =
             ServerProcess.start(settings, growing, environment, InstantSource.system(), failure);
         var _ =
-            BackgroundLoop.atRest("release of the heap", process.activity(), new HeapRelease())) {
+            BackgroundLoop.whenIdle("release of the heap", process.activity(), new HeapRelease())) {
       hasStarted.set(true);
       if (process instanceof Store store) {
         failure.store = Optional.of(store);

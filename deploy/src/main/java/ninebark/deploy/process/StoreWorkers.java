@@ -176,7 +176,7 @@ final class StoreWorkers {
     compactor.start(core.hold().unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader));
     accesses.start();
     resources.add(
-        BackgroundLoop.atRest(
+        BackgroundLoop.whenIdle(
             "release of buffers",
             core.index().activity(),
             () -> stripeStores.forEach(StripeStore::discardIdleBuffers)));

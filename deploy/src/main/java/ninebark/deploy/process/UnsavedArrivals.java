@@ -42,7 +42,7 @@ final class UnsavedArrivals implements ForwardingIndex {
     }
     var report = changes.getFirst();
     boolean isDeletion = report.text().isEmpty();
-    if (!isDeletion && activity().isResting() && newest.replace(report.name(), report) != null) {
+    if (!isDeletion && activity().isIdle() && newest.replace(report.name(), report) != null) {
       return (R) new Reply.ChangeReports(true);
     }
     newest.remove(report.name());

@@ -49,7 +49,7 @@ class IdleClusterTest {
   @TempDir Path folder;
 
   @Test
-  void a_resting_cluster_writes_nothing_and_replaces_a_gateway_that_stops() throws Exception {
+  void an_idle_cluster_writes_nothing_and_replaces_a_gateway_that_stops() throws Exception {
     try (var machines = new TestMachines(folder)) {
       MEMBERS.forEach(
           one ->
@@ -71,7 +71,7 @@ class IdleClusterTest {
       var _ =
           Waiting.awaitValue(
               TIMEOUT,
-              () -> "a silent rest; found " + findings.stream().distinct().toList(),
+              () -> "a silent idle period; found " + findings.stream().distinct().toList(),
               () -> {
                 findings.add(observe(machines));
 
@@ -94,9 +94,9 @@ class IdleClusterTest {
   /** Returns what the members do that they should not do while idle. */
   private List<String> observe(TestMachines machines) throws IOException {
     Pace.pause(Duration.ofSeconds(5));
-    double restingCount = sum(machines, "ninebark_resting");
-    if (restingCount < MEMBERS.size()) {
-      return List.of("only " + restingCount + " members rest");
+    double idleCount = sum(machines, "ninebark_resting");
+    if (idleCount < MEMBERS.size()) {
+      return List.of("only " + idleCount + " members are idle");
     }
     long beganMillis = System.currentTimeMillis();
     double requests = sum(machines, "ninebark_node_requests_total");

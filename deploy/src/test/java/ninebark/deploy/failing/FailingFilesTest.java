@@ -27,8 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Any file operation may fail. {@link Life} says what must hold then, and {@link FullDrive} what
- * must hold on a drive that another program has filled.
+ * Any file operation may fail. {@link Scenario} says what must hold then, and {@link FullDrive}
+ * what must hold on a drive that another program has filled.
  */
 class FailingFilesTest {
   /** Each of these operations happens in its phase of every scenario. */
@@ -51,8 +51,9 @@ class FailingFilesTest {
   void a_sample_of_faults_and_full_drives_loses_nothing_and_ends_by_itself() throws Exception {
     var ofFixes =
         Stream.of(Fix.values()).filter(fix -> fix != Fix.LENT_RESERVE).map(fix -> fix.fault);
-    var lives = Plan.lives(Stream.concat(SAMPLE.stream(), ofFixes).map(Fault::parse).toList());
-    sweep(Stream.concat(lives.stream(), Stream.of("BYTES", "INODES")).toList());
+    var scenarios =
+        Plan.scenarios(Stream.concat(SAMPLE.stream(), ofFixes).map(Fault::parse).toList());
+    sweep(Stream.concat(scenarios.stream(), Stream.of("BYTES", "INODES")).toList());
   }
 
   /**
@@ -105,7 +106,7 @@ class FailingFilesTest {
             "-cp",
             folder + File.pathSeparator + System.getProperty("java.class.path"),
             Sweep.class.getName(),
-            folder.toRealPath().resolve("lives").toString(),
+            folder.toRealPath().resolve("runs").toString(),
             Path.of("target", "failing").toAbsolutePath().toString()));
     command.addAll(faults);
     var process = new ProcessBuilder(command).redirectErrorStream(true).start();

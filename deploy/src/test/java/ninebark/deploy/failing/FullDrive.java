@@ -29,7 +29,7 @@ record FullDrive(Shortage shortage, Site site) {
     List.of(Site.SMALL, Site.LARGE).forEach(size -> assertThat(site.put(size)).isEqualTo(200));
     // The first snapshot flushes the index. A drive that fills during a flush makes the store start
     // again, which the scenarios with ENOSPC check.
-    Waiting.await(Site.TIMEOUT, () -> site.server().metric(Life.SNAPSHOTS) >= 1);
+    Waiting.await(Site.TIMEOUT, () -> site.server().metric(Scenario.SNAPSHOTS) >= 1);
     Files.createDirectory(others());
 
     checkShortage();

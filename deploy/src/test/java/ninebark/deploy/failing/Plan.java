@@ -21,7 +21,7 @@ import ninebark.deploy.failing.Fault.Phase;
  */
 final class Plan {
   /** A longer scenario would be hard to replay, and would keep the sweep waiting at its end. */
-  private static final int MAX_FAULTS_PER_LIFE = 8;
+  private static final int MAX_FAULTS_PER_SCENARIO = 8;
 
   private Plan() {}
 
@@ -62,8 +62,8 @@ final class Plan {
   }
 
   /** Deals the faults out like cards, and returns each scenario as its faults joined by a plus. */
-  static List<String> lives(List<Fault> faults) {
-    var lives = new ArrayList<String>();
+  static List<String> scenarios(List<Fault> faults) {
+    var scenarios = new ArrayList<String>();
     for (var layout : Layout.values()) {
       var deck =
           faults.stream()
@@ -73,14 +73,14 @@ final class Plan {
       int count =
           Stream.of(Phase.FIRST_START, Phase.NEW_KEY, Phase.REPLACEMENT)
               .mapToInt(once -> (int) deck.stream().filter(fault -> fault.phase() == once).count())
-              .reduce(Math.ceilDiv(deck.size(), MAX_FAULTS_PER_LIFE), Math::max);
-      for (int life = 0; life < count; life++) {
-        lives.add(
-            IntStream.iterate(life, at -> at < deck.size(), at -> at + count)
+              .reduce(Math.ceilDiv(deck.size(), MAX_FAULTS_PER_SCENARIO), Math::max);
+      for (int scenario = 0; scenario < count; scenario++) {
+        scenarios.add(
+            IntStream.iterate(scenario, at -> at < deck.size(), at -> at + count)
                 .mapToObj(at -> deck.get(at).toString())
                 .collect(Collectors.joining("+")));
       }
     }
-    return lives;
+    return scenarios;
   }
 }

@@ -26,7 +26,7 @@ import ninebark.deploy.owner.Volume;
 import ninebark.storagenode.file.Shortage;
 
 /**
- * Runs {@link Life scenarios} in a process with the preloaded library and mounts of its own.
+ * Runs {@link Scenario scenarios} in a process with the preloaded library and mounts of its own.
  * Several run at once, because they mostly wait.
  */
 public final class Sweep {
@@ -46,7 +46,7 @@ public final class Sweep {
   private final BlockingQueue<FailingFiles> watches =
       new ArrayBlockingQueue<>(
           THREADS, false, IntStream.range(0, THREADS).mapToObj(FailingFiles::new).toList());
-  private final AtomicInteger lifeCount = new AtomicInteger();
+  private final AtomicInteger scenarioCount = new AtomicInteger();
   private final AtomicInteger failedCount = new AtomicInteger();
   private final AtomicInteger outlastedCount = new AtomicInteger();
   private final List<String> remaining = new CopyOnWriteArrayList<>();
@@ -71,8 +71,9 @@ public final class Sweep {
     var missed = chosen.isEmpty() ? sweep.sweep() : missed(sweep.play(chosen));
     missed.forEach(fault -> System.out.println("did not reach its operation: " + fault));
     System.out.printf(
-        "%d lives in %d s of CPU time: %d failed, %d faults were outlasted, and %d not reached%n",
-        sweep.lifeCount.get(),
+        "%d scenarios in %d s of CPU time: %d failed, %d faults were outlasted,"
+            + " and %d not reached%n",
+        sweep.scenarioCount.get(),
         ProcessHandle.current().info().totalCpuDuration().orElseThrow().toSeconds(),
         sweep.failedCount.get(),
         sweep.outlastedCount.get(),
@@ -105,27 +106,28 @@ public final class Sweep {
             .toList();
     var faults = Plan.faults(recorded, random);
     System.out.printf("found %d kinds of operations; the seed is %d%n", faults.size(), seed);
-    var lives = new ArrayList<>(Plan.lives(faults));
-    Collections.shuffle(lives, random);
-    lives.sort(Comparator.comparing(Sweep::isOfCluster));
-    var again = missed(play(lives)).stream().map(fault -> Plan.elsewhere(fault, recorded));
-    return missed(play(Plan.lives(again.toList())));
+    var scenarios = new ArrayList<>(Plan.scenarios(faults));
+    Collections.shuffle(scenarios, random);
+    scenarios.sort(Comparator.comparing(Sweep::isOfCluster));
+    var again = missed(play(scenarios)).stream().map(fault -> Plan.elsewhere(fault, recorded));
+    return missed(play(Plan.scenarios(again.toList())));
   }
 
-  private static boolean isOfCluster(String life) {
-    return life.startsWith(Layout.MEMBER.name());
+  private static boolean isOfCluster(String scenario) {
+    return scenario.startsWith(Layout.MEMBER.name());
   }
 
-  private static List<Fault> missed(List<Life.Outcome> outcomes) {
-    return outcomes.stream().filter(one -> !one.hasFailed()).map(Life.Outcome::fault).toList();
+  private static List<Fault> missed(List<Scenario.Outcome> outcomes) {
+    return outcomes.stream().filter(one -> !one.hasFailed()).map(Scenario.Outcome::fault).toList();
   }
 
   /** Returns the outcomes of the scenarios that have passed. */
-  private List<Life.Outcome> play(List<String> lives) throws Exception {
-    remaining.addAll(lives);
+  private List<Scenario.Outcome> play(List<String> scenarios) throws Exception {
+    remaining.addAll(scenarios);
     try (var threads = Executors.newFixedThreadPool(THREADS)) {
-      var tasks = lives.stream().<Callable<List<Life.Outcome>>>map(one -> () -> play(one)).toList();
-      var outcomes = new ArrayList<Life.Outcome>();
+      var tasks =
+          scenarios.stream().<Callable<List<Scenario.Outcome>>>map(one -> () -> play(one)).toList();
+      var outcomes = new ArrayList<Scenario.Outcome>();
       for (var result : threads.invokeAll(tasks)) {
         outcomes.addAll(result.get());
       }
@@ -133,34 +135,34 @@ public final class Sweep {
     }
   }
 
-  private List<Life.Outcome> play(String life) throws IOException, InterruptedException {
+  private List<Scenario.Outcome> play(String scenario) throws IOException, InterruptedException {
     FailingFiles.exemptThread();
-    var name = "life-" + lifeCount.incrementAndGet();
+    var name = "run-" + scenarioCount.incrementAndGet();
     var file = logs.resolve(name + "-" + ProcessHandle.current().pid() + ".log");
-    int weight = isOfCluster(life) ? CLUSTER_WEIGHT : 1;
+    int weight = isOfCluster(scenario) ? CLUSTER_WEIGHT : 1;
     capacity.acquire(weight);
     var watch = watches.take();
     long start = System.nanoTime();
     try (var log = new PrintStream(Files.newOutputStream(file), true, StandardCharsets.UTF_8)) {
       Journal.begin(log);
       try {
-        var outcomes = live(life, watch, root.resolve(name));
+        var outcomes = run(scenario, watch, root.resolve(name));
         var missed = missed(outcomes);
         outlastedCount.addAndGet(outcomes.size() - missed.size());
         System.out.printf(
             "%s passed in %d s: %s%s%n",
             name,
             Duration.ofNanos(System.nanoTime() - start).toSeconds(),
-            life,
+            scenario,
             missed.isEmpty() ? "" : " without " + missed);
-        remaining.remove(life);
+        remaining.remove(scenario);
         return outcomes;
       } catch (Exception | AssertionError failure) {
         failedCount.incrementAndGet();
         failure.printStackTrace(log);
         System.out.printf(
             "FAILED %s: %s%nThe log is %s. Replay: ./ninebark test 'FailingFilesTest#chosen*' '-Dninebark.faults=%1$s'%n",
-            life, failure, file);
+            scenario, failure, file);
         return List.of();
       }
     } finally {
@@ -177,12 +179,13 @@ public final class Sweep {
     Files.writeString(logs.resolve("remaining.txt"), String.join(" ", remaining));
   }
 
-  private static List<Life.Outcome> live(String life, FailingFiles watch, Path folder)
+  private static List<Scenario.Outcome> run(String scenario, FailingFiles watch, Path folder)
       throws Exception {
-    if (life.contains(",")) {
-      return Life.live(Stream.of(life.split("\\+")).map(Fault::parse).toList(), watch, folder);
+    if (scenario.contains(",")) {
+      return Scenario.run(
+          Stream.of(scenario.split("\\+")).map(Fault::parse).toList(), watch, folder);
     }
-    FullDrive.outlast(Shortage.valueOf(life), folder);
+    FullDrive.outlast(Shortage.valueOf(scenario), folder);
     return List.of();
   }
 }

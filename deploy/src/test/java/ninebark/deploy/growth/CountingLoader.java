@@ -221,7 +221,7 @@ final class CountingLoader extends ClassLoader {
         code.invokestatic(PROBES, "nanoTime", call.typeSymbol());
       } else if (method.startsWith(LOOP + ".") && call.name().equalsString("sleep")) {
         code.invokestatic(TURNS, "afterRound", call.typeSymbol());
-      } else if (called.endsWith("/Activity.isResting")) {
+      } else if (called.endsWith("/Activity.isIdle")) {
         // The test decides when a worker has its turn.
         code.pop().iconst_0();
       } else if (method.equals(LOOP + ".start") && called.equals("java/lang/Thread.start")) {

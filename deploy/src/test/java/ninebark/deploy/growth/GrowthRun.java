@@ -296,7 +296,7 @@ public final class GrowthRun implements Callable<Findings> {
       letSnapshotBeDue();
       // After the passes, so that the first sweep finds only the aged data.
       for (var loop : Turns.loops().stream().filter(each -> !hasPasses(each)).toList()) {
-        runUntilRest(loop);
+        runUntilIdle(loop);
       }
     }
     passes.forEach((loop, counts) -> add(loop, Situation.PASS, counts));
@@ -306,13 +306,13 @@ public final class GrowthRun implements Callable<Findings> {
   private void runPass(String loop) throws Exception {
     int count = 0;
     for (int quiet = 0; quiet < IDLE_ROUNDS; ) {
-      var round = count(() -> runUntilRest(loop));
+      var round = count(() -> runUntilIdle(loop));
       quiet = round.requests() > 0 || round.rows() > IDLE_ROWS ? 0 : quiet + 1;
       assertThat(++count).as("rounds of the pass of %s", loop).isLessThan(1_000);
     }
   }
 
-  static void runUntilRest(String loop) throws InterruptedException {
+  static void runUntilIdle(String loop) throws InterruptedException {
     int count = 0;
     while (Turns.runRound(loop)) {
       assertThat(++count).as("rounds of %s without a pause", loop).isLessThan(10_000);
@@ -324,7 +324,7 @@ public final class GrowthRun implements Callable<Findings> {
       Action round =
           () -> {
             letSnapshotBeDue();
-            runUntilRest(loop);
+            runUntilIdle(loop);
           };
       add(loop, Situation.IDLE, median(round));
     }
@@ -393,7 +393,7 @@ public final class GrowthRun implements Callable<Findings> {
       useObject();
       Probes.advanceClock(TIME_BETWEEN_CHANGES);
       for (var loop : loops) {
-        all.computeIfAbsent(loop, _ -> new ArrayList<>()).add(count(() -> runUntilRest(loop)));
+        all.computeIfAbsent(loop, _ -> new ArrayList<>()).add(count(() -> runUntilIdle(loop)));
       }
     }
     for (var loop : loops) {

@@ -164,7 +164,7 @@ public final class ShapeRun implements Callable<List<Map<String, Counts>>> {
       Probes.advanceClock(GrowthRun.TIME_BETWEEN_CHANGES);
       var before = Probes.counts(applying);
       for (int round = 0; round < 3; round++) {
-        GrowthRun.runUntilRest("lifecycle");
+        GrowthRun.runUntilIdle("lifecycle");
       }
       sum = Probes.counts(applying).minus(before);
     }
@@ -182,7 +182,7 @@ public final class ShapeRun implements Callable<List<Map<String, Counts>>> {
       Probes.advanceClock(Duration.ofMinutes(1));
       for (var loop : Turns.loops()) {
         if (!GrowthRun.hasPasses(loop) && !loop.equals(SNAPSHOTS)) {
-          count(loop, () -> GrowthRun.runUntilRest(loop));
+          count(loop, () -> GrowthRun.runUntilIdle(loop));
         }
       }
     }

@@ -234,7 +234,7 @@ final class IdleDay {
     source.host.kill();
     softly
         .assertThat(sleeping.send(AdminAuthorizer.SERVICE, "GET", "/status", "").body())
-        .as("the first status after a rest")
+        .as("the first status after an idle period")
         .contains("is offline", "alerts do not reach the receiver alive");
     sleeping.host.kill();
     pass(Duration.ofMinutes(3));

@@ -167,17 +167,17 @@ class SimulationTest {
 
   @ParameterizedTest
   @Tag("gate")
-  @EnumSource(PlantedFault.class)
-  void a_fault_can_still_be_planted(PlantedFault fault) throws IOException {
-    plant(fault.source, fault.correct, fault.wrong);
+  @EnumSource(PlantedBug.class)
+  void a_bug_can_still_be_planted(PlantedBug bug) throws IOException {
+    plant(bug.source, bug.correct, bug.wrong);
   }
 
   @ParameterizedTest
   @Tag("soak")
-  @EnumSource(PlantedFault.class)
-  void a_fault_of_each_part_is_found(PlantedFault fault) throws IOException, InterruptedException {
-    plant(fault.source, fault.correct, fault.wrong);
-    System.out.println("planted " + fault);
+  @EnumSource(PlantedBug.class)
+  void a_bug_of_each_part_is_found(PlantedBug bug) throws IOException, InterruptedException {
+    plant(bug.source, bug.correct, bug.wrong);
+    System.out.println("planted " + bug);
     simulate("find", ReplicatedLog.Fault.NONE.name());
   }
 

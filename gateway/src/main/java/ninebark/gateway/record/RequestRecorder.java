@@ -159,7 +159,7 @@ public final class RequestRecorder {
       recentRequests.add(
           accessRecord.status, exchange.bytesIn(), exchange.bytesOut(), exchange.firstByteNanos());
       // The log may lie on a drive that sleeps.
-      if (accessRecord.status != 200 || !activity.isResting()) {
+      if (accessRecord.status != 200 || !activity.isIdle()) {
         AccessLog.write(accessRecord, exchange, nanos);
       }
       audit.ended(accessRecord, exchange);

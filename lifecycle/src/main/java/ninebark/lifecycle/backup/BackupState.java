@@ -326,7 +326,7 @@ record BackupState(
   Optional<Instant> completeUntil(Written written, Instant now) {
     return written
         .completeUntil()
-        .map(saved -> now.minus(index.activity().withoutRest(Duration.between(saved, now))));
+        .map(saved -> now.minus(index.activity().withoutIdlePeriod(Duration.between(saved, now))));
   }
 
   Optional<Checked> checked(BackupPlan plan) throws IOException {

@@ -151,10 +151,10 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
       List.of(
           new Pass("unfinished renames", this::finishTransfers),
           new Pass("garbage collection", this::eraseGarbage),
-          new Pass("garbage collection", () -> isIdle() ? 0 : deleteCompletedUploads()),
-          new Pass("garbage collection", () -> isIdle() ? 0 : deleteTombstones()),
+          new Pass("garbage collection", () -> isQuiet() ? 0 : deleteCompletedUploads()),
+          new Pass("garbage collection", () -> isQuiet() ? 0 : deleteTombstones()),
           new Pass("garbage collection", this::countLeftovers),
-          new Pass("GC watermark", this::raiseGcWatermarkUnlessIdle));
+          new Pass("GC watermark", this::raiseGcWatermarkUnlessQuiet));
   private final Pass earlyPass = new Pass("garbage collection", this::eraseEarly);
 
   private Instant tombstonesDeleted = Instant.EPOCH;
@@ -221,9 +221,9 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
 
   private Duration runPasses() throws IOException, InterruptedException {
     if (isBackgroundLeader.getAsBoolean()) {
-      boolean isResting = index.activity().isResting();
+      boolean isIdle = index.activity().isIdle();
       boolean hasFailed = false;
-      if (isResting || System.nanoTime() - dueNanos >= 0) {
+      if (isIdle || System.nanoTime() - dueNanos >= 0) {
         for (var pass : passes) {
           hasFailed |= !pass.attempt();
         }
@@ -231,7 +231,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
       }
       if (!earlyPass.attempt() || hasFailed) {
         loop.dueIn(config.interval());
-      } else if (isResting) {
+      } else if (isIdle) {
         wakeAfterGraceTime();
       }
     } else {
@@ -479,15 +479,15 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
    * leaves orphans without any command, so in a store that is used, housekeeping is still due once
    * in each orphan age.
    */
-  private boolean isIdle() throws IOException {
-    return index.activity().isResting()
+  private boolean isQuiet() throws IOException {
+    return index.activity().isIdle()
         || (Duration.between(lastHousekeeping, clock.instant()).abs().compareTo(config.orphanAge())
                 < 0
             && index.query(new Query.ReadClock()).millis() == quietMillis);
   }
 
-  private long raiseGcWatermarkUnlessIdle() throws IOException {
-    if (!isIdle()) {
+  private long raiseGcWatermarkUnlessQuiet() throws IOException {
+    if (!isQuiet()) {
       var _ = raiseGcWatermark();
       lastHousekeeping = clock.instant();
       quietMillis = index.query(new Query.ReadClock()).millis();

@@ -37,10 +37,10 @@ import ninebark.storagenode.background.Backlog;
  * <p>Threads: one.
  */
 public final class GroupEvacuation {
-  /** A walk is followed by a pause of this many times its duration, up to {@link #MAX_REST}. */
-  private static final int REST_FACTOR = 2;
+  /** A walk is followed by a pause of this many times its duration, up to {@link #MAX_PAUSE}. */
+  private static final int PAUSE_FACTOR = 2;
 
-  private static final Duration MAX_REST = Duration.ofHours(1);
+  private static final Duration MAX_PAUSE = Duration.ofHours(1);
 
   private final Index index;
   private final Stripes stripes;
@@ -81,8 +81,8 @@ public final class GroupEvacuation {
       return moveReferenced(groups);
     } finally {
       // Data that cannot be read, or drives without room, must not cause one walk after another.
-      long restNanos = Math.min(REST_FACTOR * (System.nanoTime() - began), MAX_REST.toNanos());
-      nextWalk = Deadline.after(Duration.ofNanos(restNanos));
+      long pauseNanos = Math.min(PAUSE_FACTOR * (System.nanoTime() - began), MAX_PAUSE.toNanos());
+      nextWalk = Deadline.after(Duration.ofNanos(pauseNanos));
     }
   }
 

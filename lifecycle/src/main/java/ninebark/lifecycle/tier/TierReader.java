@@ -36,7 +36,7 @@ final class TierReader implements AutoCloseable {
    * Background reads fail at once for this multiple of a failure's duration, so that a backup goes
    * on with other data.
    */
-  private static final int BACKGROUND_REST_FACTOR = 3;
+  private static final int BACKGROUND_PAUSE_FACTOR = 3;
 
   /** Limits the heap for extents that are read completely for the sake of a small range. */
   private static final int MAX_ENLARGED_READS = 4;
@@ -141,7 +141,7 @@ final class TierReader implements AutoCloseable {
       }
       offline = Optional.of(Deadline.after(OFFLINE_TIME));
       backgroundRetry =
-          Deadline.after(Duration.ofNanos(BACKGROUND_REST_FACTOR * (System.nanoTime() - began)));
+          Deadline.after(Duration.ofNanos(BACKGROUND_PAUSE_FACTOR * (System.nanoTime() - began)));
       throw new UnreadableException("tier " + name + ": its provider is offline", failure);
     }
   }

@@ -83,7 +83,7 @@ public record TierStatus(
     }
     var changed = StoreTime.forScheduling(tier.changed(), now);
     var complete = progress.completeUntil().filter(changed::isBefore).orElse(tier.changed());
-    var delay = tiers.index.activity().withoutRest(Duration.between(complete, now));
+    var delay = tiers.index.activity().withoutIdlePeriod(Duration.between(complete, now));
     if (tier.isWritable() && delay.compareTo(LATE) > 0) {
       problems.add(
           Phrase.of(

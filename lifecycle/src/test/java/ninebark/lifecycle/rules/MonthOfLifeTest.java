@@ -99,7 +99,7 @@ class MonthOfLifeTest {
   private final MemoryIndex index = new MemoryIndex(() -> now);
   private final MemoryStripes stripes = new MemoryStripes(700);
   private final List<LifecycleRules> documents = new ArrayList<>();
-  private final List<ComparedBucket> lives = new ArrayList<>();
+  private final List<ComparedBucket> comparedBuckets = new ArrayList<>();
   private long serial;
   private long moved;
 
@@ -136,7 +136,7 @@ class MonthOfLifeTest {
       }
       index.submit(new Command.SetVersioning(bucket(compared).id(), versioning));
     }
-    lives.add(compared);
+    comparedBuckets.add(compared);
   }
 
   private String key() {
@@ -529,7 +529,7 @@ class MonthOfLifeTest {
     now = now.plus(Duration.ofDays(1));
     garbageCollector();
     long named = 0;
-    for (var compared : lives) {
+    for (var compared : comparedBuckets) {
       for (var entry : compared.model().keys.entrySet()) {
         for (var version : entry.getValue()) {
           if (!version.marker) {
@@ -556,7 +556,7 @@ class MonthOfLifeTest {
     create("plain", false, Versioning.OFF);
     create("locked", true, Versioning.ENABLED);
     create("suspended", false, Versioning.SUSPENDED);
-    lives.forEach(this::changeRules);
+    comparedBuckets.forEach(this::changeRules);
   }
 
   /** Returns the number of actions that the preview forecasts for the next pass. */
@@ -618,17 +618,17 @@ class MonthOfLifeTest {
       var morning = BEGIN.plus(Duration.ofDays(day));
       for (int i = 0; i < KEYS / 6; i++) {
         now = morning.plus(Duration.ofHours(2)).plusMillis(i * STEP_MILLIS);
-        for (var compared : lives) {
+        for (var compared : comparedBuckets) {
           act(compared);
         }
       }
       if (day % 6 == 5) {
-        lives.forEach(this::changeRules);
+        comparedBuckets.forEach(this::changeRules);
       }
       // On some days another process takes over.
       now = morning.plus(Duration.ofHours(random.nextInt(12) + 4));
       var foretold = new HashMap<ComparedBucket, Long>();
-      for (var compared : lives) {
+      for (var compared : comparedBuckets) {
         foretold.put(compared, dueNow(compared));
       }
       var first = worker(index, 50);
@@ -636,7 +636,7 @@ class MonthOfLifeTest {
         first.runOnce();
       }
       takeTurns(worker(index, 70));
-      for (var compared : lives) {
+      for (var compared : comparedBuckets) {
         long here = roundOf(compared);
         compare(compared, "day " + day);
         if (day % 6 == 0) {
@@ -651,7 +651,7 @@ class MonthOfLifeTest {
         "%d actions, of them %d transitions, %d versions left, %.1f s%n",
         ended,
         moved,
-        lives.stream().mapToLong(compared -> listed(compared, "").size()).sum(),
+        comparedBuckets.stream().mapToLong(compared -> listed(compared, "").size()).sum(),
         (System.nanoTime() - begun) / 1e9);
     assertThat(ended).isGreaterThan(KEYS);
     assertThat(moved).isGreaterThan(KEYS / 10);
@@ -676,7 +676,7 @@ class MonthOfLifeTest {
     }
 
     private ComparedBucket compared(BucketId bucket) {
-      return lives.stream()
+      return comparedBuckets.stream()
           .filter(each -> bucket(each).id().equals(bucket))
           .findFirst()
           .orElseThrow();
@@ -786,16 +786,16 @@ class MonthOfLifeTest {
       var morning = BEGIN.plus(Duration.ofDays(day));
       for (int i = 0; i < KEYS / 12; i++) {
         now = morning.plus(Duration.ofHours(2)).plusMillis(i * STEP_MILLIS);
-        for (var compared : lives) {
+        for (var compared : comparedBuckets) {
           act(compared);
         }
       }
       if (day % 6 == 4) {
-        lives.forEach(this::changeRules);
+        comparedBuckets.forEach(this::changeRules);
       }
       now = morning.plus(Duration.ofHours(8));
       takeTurns(worker(meddling, 100));
-      for (var compared : lives) {
+      for (var compared : comparedBuckets) {
         compare(compared, "day " + day);
         compareBytes(compared);
       }

@@ -53,7 +53,7 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
    * In an idle cluster, the pause is short, so that the holder renews its lease as soon as it
    * wakes.
    */
-  private static final Duration RESTING_PAUSE = Duration.ofMillis(200);
+  private static final Duration IDLE_PAUSE = Duration.ofMillis(200);
 
   private final UUID self = UUID.randomUUID();
   private final Index index;
@@ -123,8 +123,8 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
 
   private Duration runOnce() {
     loop.dueIn(renewalInterval());
-    if (index.activity().isResting() && rest()) {
-      return RESTING_PAUSE;
+    if (index.activity().isIdle() && stayIdle()) {
+      return IDLE_PAUSE;
     }
     try {
       if (mayLead.getAsBoolean() && !offersLease()) {
@@ -144,7 +144,7 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
    * Lets the lease run on without the index. Returns false, and wakes the cluster, if the lease may
    * need a new holder.
    */
-  private boolean rest() {
+  private boolean stayIdle() {
     if (isHeld() && mayLead.getAsBoolean()) {
       heldUntilNanos = System.nanoTime() + lease.toNanos();
     } else if (!isHeld() && (isHeldByAnother || !mayLead.getAsBoolean())) {

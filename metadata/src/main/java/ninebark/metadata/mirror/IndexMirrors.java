@@ -763,7 +763,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       do {
         Thread.sleep(POLL_INTERVAL);
         isDue =
-            watch.await(activity) && (spinUpTime.isZero() || (wasWritten && !activity.isResting()));
+            watch.await(activity) && (spinUpTime.isZero() || (wasWritten && !activity.isIdle()));
         wasWritten = false;
         if (!isClosing && PinnedFolder.isLost(home)) {
           panic.accept(

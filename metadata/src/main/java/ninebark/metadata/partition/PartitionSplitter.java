@@ -26,7 +26,7 @@ final class PartitionSplitter {
   static final int MEASUREMENTS = 2;
 
   /** Measurements after a split before the next one: 10 minutes, in which the load settles. */
-  static final int REST = 20;
+  static final int PAUSE = 20;
 
   /**
    * Measurements in a row in which two partitions must be small: an hour. So an index that was
@@ -49,7 +49,7 @@ final class PartitionSplitter {
   /** Measurements in a row in which each partition and the one before it were small. */
   private Map<Long, Integer> smallCounts = Map.of();
 
-  private int rest;
+  private int pauseLeft;
 
   PartitionSplitter(Index index, Action action, BooleanSupplier isBackgroundLeader) {
     this.index = index;
@@ -68,7 +68,7 @@ final class PartitionSplitter {
       smallCounts = Map.of();
       return false;
     }
-    rest = Math.max(0, rest - 1);
+    pauseLeft = Math.max(0, pauseLeft - 1);
     var next = new HashMap<Long, Integer>();
     for (var row : measured) {
       if (row.reason().needsSplit()) {
@@ -80,9 +80,9 @@ final class PartitionSplitter {
         measured.stream()
             .filter(row -> counts.getOrDefault(row.number(), 0) >= MEASUREMENTS)
             .findFirst();
-    if (rest == 0 && chosen.isPresent() && SplitObstacles.find(index, measured).isEmpty()) {
+    if (pauseLeft == 0 && chosen.isPresent() && SplitObstacles.find(index, measured).isEmpty()) {
       // Also after a failure, so that it is not retried all the time.
-      rest = REST;
+      pauseLeft = PAUSE;
       split(chosen.get());
       return true;
     }

@@ -43,13 +43,13 @@ final class BlobFiles {
   private record BlobFile(long bodyCount, long bytes, long garbageBytes) {}
 
   private record Settings(double cutoff, int flushesPerCompaction) {
-    static final Settings AT_REST = new Settings(0, FLUSHES_PER_COMPACTION);
+    static final Settings IDLE = new Settings(0, FLUSHES_PER_COMPACTION);
   }
 
   private final RocksDB db;
   private final ColumnFamilyHandle contents;
   private final List<ColumnFamilyHandle> families;
-  private Settings settings = Settings.AT_REST;
+  private Settings settings = Settings.IDLE;
 
   /** The version of RocksDB's list of files that the next two fields describe. */
   private long version = -1;
@@ -71,7 +71,7 @@ final class BlobFiles {
         .setBlobFileSize(64 << 20)
         .setBlobCompressionType(CompressionType.LZ4_COMPRESSION)
         .setEnableBlobGarbageCollection(true)
-        .setBlobGarbageCollectionAgeCutoff(Settings.AT_REST.cutoff)
+        .setBlobGarbageCollectionAgeCutoff(Settings.IDLE.cutoff)
         .setBlobGarbageCollectionForceThreshold(0.5);
   }
 
@@ -151,7 +151,7 @@ final class BlobFiles {
       apply(new Settings(Math.clamp((double) spareBytes / bytes, 0, 1), FLUSHES_PER_COMPACTION));
       db.compactRange(contents, null, null, options);
     } finally {
-      apply(Settings.AT_REST);
+      apply(Settings.IDLE);
     }
   }
 

@@ -188,7 +188,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   private volatile Optional<Instant> newest = Optional.empty();
 
   /** True while the worker is idle because the newest snapshot lacks nothing. */
-  private volatile boolean isRestingCurrent;
+  private volatile boolean isCurrentWhileIdle;
 
   /**
    * Destination of the snapshots.
@@ -343,13 +343,13 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
 
   private double newestSeconds() {
     return newest
-        .map(takenAt -> (double) (isRestingCurrent ? clock.instant() : takenAt).getEpochSecond())
+        .map(takenAt -> (double) (isCurrentWhileIdle ? clock.instant() : takenAt).getEpochSecond())
         .orElse(Double.NaN);
   }
 
   private Duration run() throws IOException {
     long now = System.nanoTime();
-    isRestingCurrent = false;
+    isCurrentWhileIdle = false;
     lastChange = Optional.empty();
     if (!isNewestKnown) {
       isNewestKnown = true;
@@ -386,9 +386,9 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       // The changes of other partitions may not show in this process.
       if (!isSplit(partition)
           && !isRequested
-          && index.activity().isResting()
+          && index.activity().isIdle()
           && isCurrent(partition)) {
-        isRestingCurrent = true;
+        isCurrentWhileIdle = true;
       } else {
         loop.dueIn(Duration.ofNanos(leftNanos));
       }

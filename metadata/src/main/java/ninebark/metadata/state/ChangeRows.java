@@ -572,11 +572,11 @@ final class ChangeRows {
     var boundsKey = RowKeys.feed(bucket);
     var here = Bounds.read(rows, boundsKey);
     long last = Bounds.read(ended, boundsKey).last();
-    boolean isAtRest = here.last() == here.removed();
+    boolean isDrained = here.last() == here.removed();
     if (consumers(rows, bucket).isEmpty()) {
       consumers(ended, bucket).ifPresent(row -> write(rows, row));
     }
-    if (last > here.last() && isAtRest && !batch.bucket(bucket).orElseThrow().hasConsumers()) {
+    if (last > here.last() && isDrained && !batch.bucket(bucket).orElseThrow().hasConsumers()) {
       boolean hasRows = here.deleted() < here.last();
       new Bounds(last, last, hasRows ? here.deleted() : last).write(rows, boundsKey);
     }

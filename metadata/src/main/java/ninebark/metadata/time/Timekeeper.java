@@ -42,7 +42,7 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
    * A member's {@link ProcessClock} needs a round each minute, and a round may wait for half of
    * that.
    */
-  private static final Duration RESTING_INTERVAL = Duration.ofSeconds(20);
+  private static final Duration IDLE_INTERVAL = Duration.ofSeconds(20);
 
   /** After a crash, the time since the last log entry counts as downtime. */
   private static final Duration RECORD_INTERVAL = Duration.ofMinutes(10);
@@ -102,7 +102,7 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
 
   Duration runOnce() {
     if (peers.isPresent()) {
-      loop.dueIn(RESTING_INTERVAL);
+      loop.dueIn(IDLE_INTERVAL);
     }
     try {
       synchronize();
@@ -220,7 +220,7 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
     long idle = now.runningMillis() - last.get().runningMillis();
     return Math.abs(jump) > StoreTime.PRECISION_MILLIS
         || (!settings.drivesSleep
-            && !index.activity().isResting()
+            && !index.activity().isIdle()
             && idle > RECORD_INTERVAL.toMillis());
   }
 

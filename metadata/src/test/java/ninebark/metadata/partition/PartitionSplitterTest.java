@@ -116,10 +116,10 @@ class PartitionSplitterTest {
     measure(1, use(100, 60, true));
     measure(1, large);
     assertThat(splits).isEmpty();
-    measure(PartitionSplitter.REST, large);
+    measure(PartitionSplitter.PAUSE, large);
     assertThat(splits).containsExactly(HALF_OF_ROWS);
     measure(1, large);
-    assertThat(splits).as("after a rest, if it is still too large").hasSize(2);
+    assertThat(splits).as("after a pause, if it is still too large").hasSize(2);
   }
 
   @Test

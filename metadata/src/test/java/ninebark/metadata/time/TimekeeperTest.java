@@ -317,26 +317,26 @@ class TimekeeperTest {
   }
 
   @Test
-  void a_resting_cluster_keeps_its_time_without_entries_despite_a_wrong_clock_and_restarts() {
+  void an_idle_cluster_keeps_its_time_without_entries_despite_a_wrong_clock_and_restarts() {
     var first = found(3);
     activity = new Activity(Duration.ZERO);
     var recorded = first.index.query(new Query.ReadStoreTime());
     first.wallError = YEAR;
-    rest(DAY);
+    stayIdle(DAY);
     assertThat(first.index.query(new Query.ReadStoreTime())).isEqualTo(recorded);
     assertThat(first.keeper.isOwnClockRight()).isFalse();
 
     machines.getLast().start();
-    rest(MINUTE);
+    stayIdle(MINUTE);
     assertThat(machines).allMatch(one -> one.earliest() == trueMillis);
 
-    rest(DAY);
+    stayIdle(DAY);
     first.keeper.close();
     restartAfter(MINUTE, 0);
     assertThat(first.earliest()).isEqualTo(trueMillis - MINUTE);
   }
 
-  private void rest(long millis) {
+  private void stayIdle(long millis) {
     for (long passed = 0; passed < millis; passed += ROUND) {
       trueMillis += ROUND;
       for (var machine : machines) {

@@ -285,7 +285,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     int percent =
         backlog(config.checkInterval())
             .sharePercent(yields ? BUSY_SHARE_PERCENT : IDLE_SHARE_PERCENT, LATE_SHARE_PERCENT);
-    return Duration.ofNanos(BackgroundThrottle.restNanos(System.nanoTime() - began, percent));
+    return Duration.ofNanos(BackgroundThrottle.pauseNanos(System.nanoTime() - began, percent));
   }
 
   /**

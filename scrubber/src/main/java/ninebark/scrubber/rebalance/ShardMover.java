@@ -184,7 +184,7 @@ final class ShardMover {
       var batch = firstBatch(all.subList(at, all.size()));
       present.addAll(moveBatch(batch, from, to));
       at += batch.size();
-      rest(System.nanoTime() - began);
+      pause(System.nanoTime() - began);
     }
     if (!present.isEmpty()) {
       from.erase(present);
@@ -243,10 +243,11 @@ final class ShardMover {
   }
 
   /** Leaves clients and urgent repairs their share of the disks. */
-  private void rest(long workedNanos) throws InterruptedException {
+  private void pause(long workedNanos) throws InterruptedException {
     if (mustYield.getAsBoolean()) {
       closing.await(
-          BackgroundThrottle.restNanos(workedNanos, sharePercent.getAsInt()), TimeUnit.NANOSECONDS);
+          BackgroundThrottle.pauseNanos(workedNanos, sharePercent.getAsInt()),
+          TimeUnit.NANOSECONDS);
     }
   }
 }

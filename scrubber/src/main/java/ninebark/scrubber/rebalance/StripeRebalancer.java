@@ -96,7 +96,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
   private static final int LATE_SHARE_PERCENT = 50;
 
   /** Delay after a failure of a disk or of the index. */
-  private static final Duration REST = Duration.ofMinutes(1);
+  private static final Duration FAILURE_DELAY = Duration.ofMinutes(1);
 
   /**
    * Disks are balanced when a pass moves no more than this part of all stripes; otherwise small
@@ -176,7 +176,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
         Counter.builder("ninebark.rebalance.stripe.bytes")
             .description("Bytes of stripes that were moved to disks that held less")
             .register(meters);
-    loop = new BackgroundLoop("stripe rebalancing", Cost.PER_PASS, REST, this::runOnce);
+    loop = new BackgroundLoop("stripe rebalancing", Cost.PER_PASS, FAILURE_DELAY, this::runOnce);
     loop.reportBacklog(this::backlog);
   }
 
@@ -273,7 +273,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
     private volatile long workingSinceNanos;
 
     /** The writers of several packs pause one after the other. */
-    private final ReentrantLock resting = new ReentrantLock();
+    private final ReentrantLock pausing = new ReentrantLock();
 
     private final AtomicLong moved = new AtomicLong();
 
@@ -303,7 +303,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       var page = index.query(new Query.ListStripes(cursor, PAGE));
       var emptied = new HashSet<StripeId>();
       var rewrite =
-          new PackRewrite(index, store, _ -> rest(), blob -> countOnce(blob.extent(), emptied));
+          new PackRewrite(index, store, _ -> pause(), blob -> countOnce(blob.extent(), emptied));
       var targets = new LinkedHashMap<Ledger.Position, PlacementGroup>();
       var sources = new HashSet<GroupId>();
       // Packs go first, so that the smaller stripes even out what they leave.
@@ -365,13 +365,13 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
     }
 
     /** Leaves the disks to clients for their share of the time. */
-    private void rest() throws InterruptedIOException {
-      resting.lock();
+    private void pause() throws InterruptedIOException {
+      pausing.lock();
       try {
         if (mustYield.getAsBoolean()) {
           Thread.sleep(
               Duration.ofNanos(
-                  BackgroundThrottle.restNanos(
+                  BackgroundThrottle.pauseNanos(
                       System.nanoTime() - workingSinceNanos,
                       backlog().sharePercent(config.busySharePercent(), LATE_SHARE_PERCENT))));
         }
@@ -379,7 +379,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       } catch (InterruptedException _) {
         throw Interruptibly.failure("interrupted during rebalancing");
       } finally {
-        resting.unlock();
+        pausing.unlock();
       }
     }
 
@@ -395,7 +395,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       for (int at = 0; at < moves.size() && mayContinue(planned); at += atOnce) {
         workingSinceNanos = System.nanoTime();
         take(moves.subList(at, Math.min(moves.size(), at + atOnce)));
-        rest();
+        pause();
       }
     }
 

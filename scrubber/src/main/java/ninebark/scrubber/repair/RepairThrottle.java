@@ -28,7 +28,7 @@ final class RepairThrottle {
   private static final int SATURATING_BATCHES = 2;
 
   private final RepairConfig config;
-  private final PriorityQueue<Long> restsUntil = new PriorityQueue<>();
+  private final PriorityQueue<Long> pausesUntil = new PriorityQueue<>();
   private int running;
   private int slotCount;
   private long totalPausedNanos;
@@ -55,8 +55,8 @@ final class RepairThrottle {
   }
 
   boolean hasSlot(boolean yields, long nowNanos) {
-    removeRested(nowNanos);
-    int taken = yields ? running + restsUntil.size() : running;
+    removeEndedPauses(nowNanos);
+    int taken = yields ? running + pausesUntil.size() : running;
     return taken < slotCount;
   }
 
@@ -84,7 +84,7 @@ final class RepairThrottle {
       if (plan.listed().isPresent() && config.repairsAtOnce() > SATURATING_BATCHES) {
         percent = Math.ceilDiv(percent * SATURATING_BATCHES, config.repairsAtOnce());
       }
-      restsUntil.add(nowNanos + BackgroundThrottle.restNanos(tookNanos, percent));
+      pausesUntil.add(nowNanos + BackgroundThrottle.pauseNanos(tookNanos, percent));
     }
     lastEndNanos = nowNanos;
     pauseNanos = running == 0 && !hasSlot(true, nowNanos) ? nextSlotNanos(nowNanos) : 0;
@@ -94,13 +94,13 @@ final class RepairThrottle {
    * Returns the time until the next slot ends its pause, {@code Long.MAX_VALUE} if none is pausing.
    */
   long nextSlotNanos(long nowNanos) {
-    removeRested(nowNanos);
-    return restsUntil.isEmpty() ? Long.MAX_VALUE : restsUntil.peek() - nowNanos;
+    removeEndedPauses(nowNanos);
+    return pausesUntil.isEmpty() ? Long.MAX_VALUE : pausesUntil.peek() - nowNanos;
   }
 
-  private void removeRested(long nowNanos) {
-    while (!restsUntil.isEmpty() && restsUntil.peek() - nowNanos <= 0) {
-      restsUntil.remove();
+  private void removeEndedPauses(long nowNanos) {
+    while (!pausesUntil.isEmpty() && pausesUntil.peek() - nowNanos <= 0) {
+      pausesUntil.remove();
     }
   }
 }

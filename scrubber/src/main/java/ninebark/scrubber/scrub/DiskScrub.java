@@ -447,7 +447,7 @@ final class DiskScrub implements Worker.Owner {
    */
   private Duration withRest(Duration took, int sharePercent) {
     return yieldsToClients()
-        ? took.plusNanos(BackgroundThrottle.restNanos(took.toNanos(), sharePercent))
+        ? took.plusNanos(BackgroundThrottle.pauseNanos(took.toNanos(), sharePercent))
         : took;
   }
 

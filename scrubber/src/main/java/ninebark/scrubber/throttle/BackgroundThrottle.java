@@ -12,7 +12,7 @@ public final class BackgroundThrottle {
    *
    * @param percent the share of the time that may be worked, 1 to 100
    */
-  public static long restNanos(long workedNanos, int percent) {
+  public static long pauseNanos(long workedNanos, int percent) {
     return (long) ((double) workedNanos * (100 - percent) / percent);
   }
 }

@@ -225,21 +225,21 @@ class LossHistoryTest {
     void quiesce() throws IOException, InterruptedException {
       allReturn();
       store.eraseUnreferenced();
-      for (int i = 0; i < 300 && !isAtRest(); i++) {
+      for (int i = 0; i < 300 && !isIdle(); i++) {
         Steps.look(watch);
         Steps.round(rebalancer);
         store.cluster.map = map.get();
         repair();
         checkNothingLost();
       }
-      assertThat(isAtRest()).as("all moves end: %s", rebalancer.status()).isTrue();
+      assertThat(isIdle()).as("all moves end: %s", rebalancer.status()).isTrue();
       for (int i = 0; i < 4; i++) {
         store.checker.finishPass();
         repair();
       }
     }
 
-    private boolean isAtRest() {
+    private boolean isIdle() {
       return map.get().shardMoves().isEmpty()
           && map.get().failed().isEmpty()
           && Relocation.next(map.get(), _ -> true, 1).isEmpty();

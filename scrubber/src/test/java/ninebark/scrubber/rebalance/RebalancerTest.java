@@ -122,7 +122,7 @@ class RebalancerTest {
     }
   }
 
-  private void rest() throws Exception {
+  private void moveUntilIdle() throws Exception {
     for (int round = 0; round < 300; round++) {
       rebalancer.moveOnce();
       checkNothingLost();
@@ -149,7 +149,7 @@ class RebalancerTest {
     var leaving = disk(0);
     assertThat(isEmpty(leaving)).isFalse();
     assertThat(change(now -> Relocation.drain(now, List.of(leaving)))).isTrue();
-    rest();
+    moveUntilIdle();
     assertThat(isEmpty(leaving)).isTrue();
     assertThat(change(now -> Relocation.remove(now, List.of(leaving)))).isTrue();
     assertThat(rebalancer.status().movedShards()).isPositive();
@@ -187,7 +187,7 @@ class RebalancerTest {
         .as("handoff disks stay until the disks are back")
         .isNotEmpty();
     offline.forEach(id -> cluster.disks.get(id).state = DiskState.UP);
-    rest();
+    moveUntilIdle();
     cluster.map = map.get();
     assertThat(stripes).allMatch(cluster::isComplete);
   }
@@ -243,7 +243,7 @@ class RebalancerTest {
         .disks
         .get(assignedDisk)
         .put(MemoryCluster.label(stripe, key.shard()), stripe.shards().get(key.shard()));
-    rest();
+    moveUntilIdle();
     assertThat(isEmpty(leaving)).isTrue();
   }
 
@@ -270,7 +270,7 @@ class RebalancerTest {
         checkNothingLost();
       }
       cluster.disks.values().forEach(disk -> disk.state = DiskState.UP);
-      rest();
+      moveUntilIdle();
       for (var leaving : map.get().draining()) {
         assertThat(isEmpty(leaving)).as("seed " + seed).isTrue();
       }

@@ -209,7 +209,7 @@ class RepairScheduleTest {
   }
 
   @Test
-  void a_stripe_that_lacks_two_shards_takes_slots_that_rest() {
+  void a_stripe_that_lacks_two_shards_takes_slots_that_pause() {
     var schedule = new RepairSchedule(config(100, 2, 100));
     for (int i = 0; i < 6; i++) {
       schedule.report(loss(i, i, START, 0), world);
@@ -236,7 +236,7 @@ class RepairScheduleTest {
   }
 
   @Test
-  void a_stripe_that_can_lose_one_more_does_not_rest_while_clients_are_idle() {
+  void a_stripe_that_can_lose_one_more_does_not_pause_while_clients_are_idle() {
     var schedule = new RepairSchedule(config(100, 1, 100));
     world.busy = false;
     for (int i = 0; i < 5; i++) {
@@ -507,7 +507,7 @@ class RepairScheduleTest {
   }
 
   @Test
-  void a_stripe_with_much_redundancy_does_not_rest_while_clients_are_idle() {
+  void a_stripe_with_much_redundancy_does_not_pause_while_clients_are_idle() {
     var schedule = new RepairSchedule(config(100, 1, 100));
     world.busy = false;
     schedule.report(loss(0, 1, START, 5), world);

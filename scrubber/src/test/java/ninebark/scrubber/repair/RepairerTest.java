@@ -126,9 +126,9 @@ class RepairerTest {
   @Timeout(TIMEOUT_SECONDS)
   void unfinished_repairs_continue_after_a_restart() throws Exception {
     var unfinished = losses();
-    int lives = 0;
+    int startCount = 0;
     while (!unfinished.isEmpty()) {
-      lives++;
+      startCount++;
       var steps = new CountDownLatch(200);
       cluster.listener =
           (_, _, _) -> {
@@ -147,7 +147,7 @@ class RepairerTest {
       unfinished = repair.losses();
       cluster.checkNothingWrong();
     }
-    assertThat(lives).isGreaterThan(3);
+    assertThat(startCount).isGreaterThan(3);
     assertThat(cluster.stripes.values()).allMatch(cluster::isComplete);
   }
 }

@@ -179,7 +179,7 @@ class StatisticsCollectorTest {
 
   @Test
   void repairs_and_damage_add_up_over_restarts() throws IOException {
-    for (int life = 0; life < 2; life++) {
+    for (int start = 0; start < 2; start++) {
       readings =
           new StatisticsCollector.Readings(
               3, new Repairer.Totals(1, 30_000, 10_000), List.of(), CHECK);

@@ -44,11 +44,11 @@ public final class Activity {
   private final Queue<Thread> waiting = new ConcurrentLinkedQueue<>();
   private final Duration settlingTime;
   private final AtomicLong lastDemandNanos = new AtomicLong();
-  private volatile Optional<Rest> lastRest = Optional.empty();
+  private volatile Optional<IdlePeriod> lastIdlePeriod = Optional.empty();
   private volatile boolean letsDrivesSleep;
 
   /** The time from the last demand before an idle period to the demand that has ended it. */
-  private record Rest(long fromNanos, long untilNanos) {}
+  private record IdlePeriod(long fromNanos, long untilNanos) {}
 
   /** Work in progress, which keeps the process awake. It must be closed exactly once. */
   public interface Demand extends AutoCloseable {
@@ -94,8 +94,8 @@ public final class Activity {
   /** Keeps the process awake for the rest of a settling time that has begun in another process. */
   public void stayAwake(Duration time) {
     long before = lastDemandNanos.get();
-    if (isResting()) {
-      lastRest = Optional.of(new Rest(before, elapsedNanos()));
+    if (isIdle()) {
+      lastIdlePeriod = Optional.of(new IdlePeriod(before, elapsedNanos()));
     }
     long ageNanos = time.compareTo(settlingTime) < 0 ? settlingTime.minus(time).toNanos() : 0;
     lastDemandNanos.accumulateAndGet(elapsedNanos() - ageNanos, Math::max);
@@ -116,7 +116,7 @@ public final class Activity {
     }
   }
 
-  public boolean isResting() {
+  public boolean isIdle() {
     return demandCount.get() == 0 && awakeTime().isZero();
   }
 
@@ -134,7 +134,7 @@ public final class Activity {
 
   /** Returns true if the process is idle, and its drives may have spun down. */
   public boolean isAsleep() {
-    return letsDrivesSleep && isResting();
+    return letsDrivesSleep && isIdle();
   }
 
   /**
@@ -151,10 +151,12 @@ public final class Activity {
    *
    * @return zero if the process is idle, and has had no demand within this age
    */
-  public Duration withoutRest(Duration age) {
+  public Duration withoutIdlePeriod(Duration age) {
     long now = elapsedNanos();
-    var rest = isResting() ? Optional.of(new Rest(lastDemandNanos.get(), now)) : lastRest;
-    return rest.filter(last -> age.compareTo(Duration.ofNanos(now - last.fromNanos)) <= 0)
+    var period =
+        isIdle() ? Optional.of(new IdlePeriod(lastDemandNanos.get(), now)) : lastIdlePeriod;
+    return period
+        .filter(last -> age.compareTo(Duration.ofNanos(now - last.fromNanos)) <= 0)
         .map(last -> Duration.ofNanos(now - last.untilNanos))
         .filter(awake -> awake.compareTo(age) < 0)
         .orElse(age);
@@ -213,7 +215,7 @@ public final class Activity {
       }
       dueNanos.set(Long.MAX_VALUE);
       seenChangeCount = activity.changeCount.get();
-      boolean isAwake = !activity.isResting();
+      boolean isAwake = !activity.isIdle();
       long now = activity.elapsedNanos();
       dueIn(isAwake ? Duration.ZERO : untilCheck(now));
       long checkCount = seenCheckCount;

@@ -59,14 +59,14 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
    * Starts a loop that tidies up once the process has become idle, and after any work that it does
    * while idle.
    */
-  public static BackgroundLoop atRest(String name, Activity process, Runnable task) {
+  public static BackgroundLoop whenIdle(String name, Activity process, Runnable task) {
     var loop =
         new BackgroundLoop(
             name,
             Cost.CONSTANT,
             Activity.SETTLING_TIME,
             () -> {
-              if (process.isResting()) {
+              if (process.isIdle()) {
                 task.run();
               }
               return Activity.SETTLING_TIME;

@@ -333,7 +333,7 @@ final class LocalDisk implements AutoCloseable {
       closeStore(open, DiskFault.CLOSING);
       return;
     }
-    if (open.maySleep() && activity.isResting() && !hasWork && !open.needsMaintenance()) {
+    if (open.maySleep() && activity.isIdle() && !hasWork && !open.needsMaintenance()) {
       return;
     }
     var absence = open.absence();
@@ -377,7 +377,7 @@ final class LocalDisk implements AutoCloseable {
    * probed.
    */
   private boolean isProbedThroughPeer() {
-    if (!activity.isResting() || drive.mountPoint().isEmpty()) {
+    if (!activity.isIdle() || drive.mountPoint().isEmpty()) {
       return false;
     }
     var beside =

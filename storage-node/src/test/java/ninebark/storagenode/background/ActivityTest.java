@@ -49,7 +49,7 @@ class ActivityTest {
   }
 
   @Test
-  void a_rest_does_not_excuse_what_was_outdated_before_it() {
-    assertThat(activity.withoutRest(Duration.ofDays(1))).isEqualTo(Duration.ofDays(1));
+  void an_idle_period_does_not_excuse_what_was_outdated_before_it() {
+    assertThat(activity.withoutIdlePeriod(Duration.ofDays(1))).isEqualTo(Duration.ofDays(1));
   }
 }

@@ -225,7 +225,7 @@ class ReclaimerTest {
   }
 
   @Test
-  void a_disk_at_rest_changes_no_file_even_after_a_start() throws IOException {
+  void an_idle_disk_changes_no_file_even_after_a_start() throws IOException {
     store(1, 8, BYTES);
     erase(1, 6);
     disk.reclaim();

@@ -309,14 +309,14 @@ class WireTest {
     var nodes = connectAll();
     var disk = nodes.disks(nodes.diskLocations()).all().iterator().next();
     try (var _ = activity.begin()) {
-      await(ofNode::isResting);
+      await(ofNode::isIdle);
     }
-    await(() -> disk.list(Optional.empty(), 1).isEmpty() && !ofNode.isResting());
-    await(activity::isResting);
+    await(() -> disk.list(Optional.empty(), 1).isEmpty() && !ofNode.isIdle());
+    await(activity::isIdle);
 
     running.remove("node-1").stop();
 
-    await(() -> !activity.isResting() && onlineCount(nodes) == 0);
+    await(() -> !activity.isIdle() && onlineCount(nodes) == 0);
   }
 
   @Test

@@ -85,7 +85,7 @@ public final class BucketFolders implements Worker.Owner, AutoCloseable {
   }
 
   private Duration list() throws IOException {
-    if (!activity.isResting()) {
+    if (!activity.isIdle()) {
       createBuckets();
     }
     return INTERVAL;

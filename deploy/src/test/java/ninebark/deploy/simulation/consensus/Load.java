@@ -63,7 +63,7 @@ final class Load {
   Predicate<Machine> hasClients = _ -> true;
 
   /** The machines that were idle when their clients last looked. */
-  final Set<String> resting = new HashSet<>();
+  final Set<String> idle = new HashSet<>();
 
   Load(Schedule schedule) {
     this.schedule = schedule;
@@ -113,7 +113,7 @@ final class Load {
   }
 
   void run(Machine machine, Index index) {
-    if (schedule.rests()) {
+    if (schedule.hasIdlePeriod()) {
       exchangeDemand(machine, index);
     }
     for (boolean writes : List.of(true, false)) {
@@ -122,10 +122,7 @@ final class Load {
           () -> {
             while (true) {
               schedule.sleep(Duration.ofMillis(schedule.random.nextInt(pauseMillis)));
-              var _ =
-                  index.activity().isResting()
-                      ? resting.add(machine.id)
-                      : resting.remove(machine.id);
+              var _ = index.activity().isIdle() ? idle.add(machine.id) : idle.remove(machine.id);
               if (bucket.isPresent() && hasClients.test(machine)) {
                 index.activity().noteDemand();
                 var request = new Request(machine, writes, schedule.scheduler.elapsed());

@@ -82,7 +82,7 @@ final class Machine {
 
   /** Creates the activity of the running process, whose simulated time it reads. */
   Activity newActivity() {
-    return schedule.rests() ? new Activity(Schedule.SETTLING_TIME) : Activity.constant();
+    return schedule.hasIdlePeriod() ? new Activity(Schedule.SETTLING_TIME) : Activity.constant();
   }
 
   void start() {

@@ -62,7 +62,7 @@ final class Operator {
                     new CompositeMeterRegistry(),
                     schedule.gateway.newActivity()));
     schedule.load.run(schedule.gateway, index);
-    long level = schedule.rests() ? Query.ShareDemand.LEVEL : Upgrade.OLDEST_LEVEL;
+    long level = schedule.hasIdlePeriod() ? Query.ShareDemand.LEVEL : Upgrade.OLDEST_LEVEL;
     insist(() -> index.submit(new Command.RaiseFeatureLevel(level)));
     insist(() -> schedule.load.createBucket(index));
     if (schedule.isSplit) {

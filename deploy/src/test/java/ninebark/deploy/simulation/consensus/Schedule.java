@@ -47,7 +47,7 @@ final class Schedule {
   private static final Logger LOG = LoggerFactory.getLogger(Schedule.class);
   private static final int MAX_SERVERS = 7;
   private static final int OPENING_PERIOD = 100;
-  private static final int FIRST_RESTING_OPENING = 20;
+  private static final int FIRST_IDLE_OPENING = 20;
   private static final int FIRST_RESTARTING_OPENING = 35;
   private static final Duration MAX_WAIT = Duration.ofMinutes(2);
   private static final Duration TICK = Duration.ofMillis(250);
@@ -156,7 +156,7 @@ final class Schedule {
       gateway.boot();
       gateway.process.start("operator", operator::run);
       open();
-      if (rests()) {
+      if (hasIdlePeriod()) {
         load.requireLinearizable();
         return scheduler.failure();
       }
@@ -202,7 +202,7 @@ final class Schedule {
 
   boolean hasOpening() {
     return opening() <= LASTING_FAULTS.size() + 1
-        || rests()
+        || hasIdlePeriod()
         || faultOfOpening(FIRST_RESTARTING_OPENING).isPresent();
   }
 
@@ -210,8 +210,8 @@ final class Schedule {
    * Returns true if the schedule consists of an idle period, and of a single fault that begins in
    * it.
    */
-  boolean rests() {
-    return faultOfOpening(FIRST_RESTING_OPENING).isPresent();
+  boolean hasIdlePeriod() {
+    return faultOfOpening(FIRST_IDLE_OPENING).isPresent();
   }
 
   /** Returns this schedule's fault, if its opening is among those that begin with {@code first}. */
@@ -235,9 +235,9 @@ final class Schedule {
     long begun = load.now();
     await("no progress without faults", () -> load.hasProgressedSince(begun));
     var leader = leader().orElseThrow(() -> fail("no leader without faults"));
-    if (opening < faultCount || rests()) {
+    if (opening < faultCount || hasIdlePeriod()) {
       serveDespite(
-          LASTING_FAULTS.get(opening % FIRST_RESTING_OPENING),
+          LASTING_FAULTS.get(opening % FIRST_IDLE_OPENING),
           seed / OPENING_PERIOD % 2 == 0 ? leader : any(wanted()));
     } else if (opening == faultCount) {
       serveWithSlowDrives();
@@ -285,8 +285,8 @@ final class Schedule {
   }
 
   private void serveDespite(Fault fault, Machine victim) {
-    if (rests()) {
-      causeAtRest(fault, victim);
+    if (hasIdlePeriod()) {
+      causeWhileIdle(fault, victim);
     } else {
       var _ = faults.cause(fault, victim);
     }
@@ -310,9 +310,9 @@ final class Schedule {
    * Returns when the first request is sent. Only the gateway has clients, so it must wake the
    * servers.
    */
-  private void causeAtRest(Fault fault, Machine victim) {
+  private void causeWhileIdle(Fault fault, Machine victim) {
     load.hasClients = _ -> false;
-    await("no rest without clients", () -> load.resting.size() > wanted().size());
+    await("no idle period without clients", () -> load.idle.size() > wanted().size());
     // The last measurements become outdated.
     scheduler.run(RECOVERY_TIME);
     var _ = faults.cause(fault, victim);

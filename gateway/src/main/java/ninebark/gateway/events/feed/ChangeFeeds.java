@@ -122,7 +122,7 @@ public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
       sender.runRound(sendable);
     }
     // Old changes can wait, because no feed grows while the store is idle.
-    if (!index.activity().isResting()) {
+    if (!index.activity().isIdle()) {
       findAging(feeds);
     }
     advance(feeds);

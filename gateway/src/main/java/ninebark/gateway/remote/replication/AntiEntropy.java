@@ -125,7 +125,7 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
   private Duration run() throws IOException, InterruptedException {
     statuses = SiteStatus.all(index);
     if (statuses.stream().anyMatch(site -> site.reported().isPresent())) {
-      loop.dueIn(SiteVerifier.RESTING_REPORT_INTERVAL);
+      loop.dueIn(SiteVerifier.IDLE_REPORT_INTERVAL);
     }
     if (!isBackgroundLeader.getAsBoolean()) {
       closeSites();

@@ -43,7 +43,7 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
   /**
    * The reports go on while the store is idle, because each site must notice the loss of the other.
    */
-  static final Duration RESTING_REPORT_INTERVAL = Duration.ofSeconds(45);
+  static final Duration IDLE_REPORT_INTERVAL = Duration.ofSeconds(45);
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
 
@@ -217,7 +217,7 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
     if (!isBackgroundLeader.getAsBoolean()) {
       return RETRY_DELAY;
     }
-    reporting.dueIn(RESTING_REPORT_INTERVAL);
+    reporting.dueIn(IDLE_REPORT_INTERVAL);
     var current = pairs;
     Optional<ComparisonFormat.Response> site;
     try {

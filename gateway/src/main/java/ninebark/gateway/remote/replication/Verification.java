@@ -159,7 +159,7 @@ public record Verification(
     var pause =
         hasFailed || !last.get().isEqual()
             ? within(busy.multipliedBy(RETRY_FACTOR), MIN_RETRY)
-            : within(busy.multipliedBy(PAUSE_FACTOR), activity.isResting() ? MAX_PAUSE : MIN_PAUSE);
+            : within(busy.multipliedBy(PAUSE_FACTOR), activity.isIdle() ? MAX_PAUSE : MIN_PAUSE);
     var since = pause.equals(MAX_PAUSE) ? activity.forSchedule(last.get().saved) : last.get().saved;
     return Duration.between(since, now).abs().compareTo(pause) >= 0;
   }

@@ -320,9 +320,9 @@ public final class AdminServer implements HttpService {
 
   private static AdminEndpoint.Response handleAwake(
       AdminEndpoint endpoint, AdminEndpoint.Request request, Activity activity) throws IOException {
-    boolean wasResting = activity.isResting();
+    boolean wasIdle = activity.isIdle();
     try (var _ = activity.begin()) {
-      if (wasResting) {
+      if (wasIdle) {
         Thread.sleep(WAKING_TIME);
       }
       return endpoint.handler().handle(request);

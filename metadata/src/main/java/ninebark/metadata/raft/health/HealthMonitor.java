@@ -140,7 +140,7 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
 
   private Duration run() {
     measureLoad();
-    wasAwake = !activity.isResting();
+    wasAwake = !activity.isIdle();
     evaluate();
     if (!impaired.isEmpty()
         || recentFault.isPresent()

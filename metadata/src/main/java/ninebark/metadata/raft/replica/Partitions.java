@@ -94,7 +94,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
    * Pause after such an entry, as a multiple of the time that it took. So busy replicas trim more
    * slowly, and have time for requests.
    */
-  private static final int TRIM_REST_FACTOR = 4;
+  private static final int TRIM_PAUSE_FACTOR = 4;
 
   private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
 
@@ -323,7 +323,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
     return isFinished
         ? IDLE_INTERVAL
         : Duration.ofNanos(
-            Math.min(IDLE_INTERVAL.toNanos(), TRIM_REST_FACTOR * (System.nanoTime() - began)));
+            Math.min(IDLE_INTERVAL.toNanos(), TRIM_PAUSE_FACTOR * (System.nanoTime() - began)));
   }
 
   /** Returns the number of further replicas that fit into this process's memory. */

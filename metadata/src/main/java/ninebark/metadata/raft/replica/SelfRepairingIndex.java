@@ -397,7 +397,7 @@ public final class SelfRepairingIndex
         || replica.hasStopped()
         || repairLoop.status().failure().isPresent()) {
       activity().noteDemand();
-    } else if (activity().isResting()) {
+    } else if (activity().isIdle()) {
       // A revert wakes the process, so its folder need not be searched now.
       return POLL_INTERVAL;
     }

@@ -25,7 +25,7 @@ import ninebark.storagenode.fixture.Waiting;
  * the store must take uploads, have every acknowledged object and become OK without a recovery. A
  * stopped store must have no open file, and must start again.
  */
-final class Life {
+final class Scenario {
   /** The time in which the workers that poll each second meet a lasting fault. */
   private static final Duration FAULT_TIME = Duration.ofMillis(2500);
 
@@ -47,14 +47,14 @@ final class Life {
    */
   record Outcome(Fault fault, List<String> kinds, boolean hasFailed) {}
 
-  private Life(Fault fault, FailingFiles files, Site site) {
+  private Scenario(Fault fault, FailingFiles files, Site site) {
     this.fault = fault;
     this.files = files;
     this.site = site;
   }
 
   /** Injects faults of one layout, one after the other, on the same store. */
-  static List<Outcome> live(List<Fault> faults, FailingFiles files, Path folder) throws Exception {
+  static List<Outcome> run(List<Fault> faults, FailingFiles files, Path folder) throws Exception {
     boolean needsSnapshots = faults.stream().anyMatch(fault -> fault.phase() == Phase.SNAPSHOT);
     var settings = needsSnapshots ? "snapshots: {interval: 2 s}" : "";
     try (var site = new Site(faults.getFirst().layout(), folder, settings)) {
@@ -65,7 +65,7 @@ final class Life {
       var outcomes = new ArrayList<Outcome>();
       for (var fault : faults) {
         try {
-          outcomes.add(new Life(fault, files, site).outlast());
+          outcomes.add(new Scenario(fault, files, site).outlast());
         } catch (AssertionError broken) {
           throw new AssertionError("at " + fault + ": " + broken.getMessage(), broken);
         } finally {

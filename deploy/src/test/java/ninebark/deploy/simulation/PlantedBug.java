@@ -1,7 +1,7 @@
 package ninebark.deploy.simulation;
 
 /** Bugs that a test plants in the store, one for each part of it. The simulation must find them. */
-enum PlantedFault {
+enum PlantedBug {
   /** Shards that a lost handoff disk took stay missing. */
   LOST_HANDOFF(
       "scrubber/src/main/java/ninebark/scrubber/failover/DiskFailover.java",
@@ -80,7 +80,7 @@ enum PlantedFault {
   final String correct;
   final String wrong;
 
-  PlantedFault(String source, String correct, String wrong) {
+  PlantedBug(String source, String correct, String wrong) {
     this.source = source;
     this.correct = correct;
     this.wrong = wrong;

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three replicas and a gateway without one, which become idle and wake together. */
 @Tag("gate")
-class RestingGroupTest {
+class IdleGroupTest {
   private static final Duration SETTLING_TIME = Duration.ofSeconds(8);
 
   @TempDir Path folder;
@@ -84,8 +84,8 @@ class RestingGroupTest {
             new SimpleMeterRegistry()));
   }
 
-  private long restingCount() {
-    return members.stream().filter(one -> one.activity().isResting()).count();
+  private long idleCount() {
+    return members.stream().filter(one -> one.activity().isIdle()).count();
   }
 
   private long lastEntryMillis() throws IOException {
@@ -93,7 +93,7 @@ class RestingGroupTest {
   }
 
   @Test
-  void the_holder_keeps_its_lease_through_a_rest_without_entries_and_one_member_wakes_all()
+  void the_holder_keeps_its_lease_while_idle_without_entries_and_one_member_wakes_all()
       throws Exception {
     await(() -> gateway.finishUpgrade().isFinished());
     var holder = candidate(gateway);
@@ -103,9 +103,9 @@ class RestingGroupTest {
     // On a busy machine, an election or a late answer may interrupt an idle period.
     var _ =
         TestGroup.awaitPatiently(
-            "a rest without entries that outlasts the lease",
+            "an idle period without entries that outlasts the lease",
             () -> {
-              if (restingCount() < members.size()) {
+              if (idleCount() < members.size()) {
                 return null;
               }
               long before = lastEntryMillis();
@@ -114,29 +114,30 @@ class RestingGroupTest {
             });
     assertThat(holder.isHeld()).isTrue();
 
-    long rested = lastEntryMillis();
+    long idleEntryMillis = lastEntryMillis();
     try (var _ = members.getFirst().activity().begin()) {
-      await(() -> restingCount() == 0 && lastEntryMillis() > rested);
+      await(() -> idleCount() == 0 && lastEntryMillis() > idleEntryMillis);
       assertThat(holder.isHeld()).isTrue();
       assertThat(rival.isHeld()).isFalse();
     }
-    await(() -> restingCount() == members.size());
+    await(() -> idleCount() == members.size());
     holder.close();
     await(rival::isHeld);
   }
 
   @Test
-  void a_group_rests_only_after_its_upgrade_and_a_silent_replica_wakes_it() throws Exception {
+  void a_group_becomes_idle_only_after_its_upgrade_and_a_silent_replica_wakes_it()
+      throws Exception {
     var _ = group.leader();
     Pace.pause(SETTLING_TIME.plusSeconds(1));
-    assertThat(restingCount()).isZero();
+    assertThat(idleCount()).isZero();
 
     await(() -> gateway.finishUpgrade().isFinished());
-    await(() -> restingCount() == members.size());
+    await(() -> idleCount() == members.size());
 
     var silent = group.follower();
     members.remove(group.replica(silent));
     group.stop(silent);
-    await(() -> restingCount() == 0);
+    await(() -> idleCount() == 0);
   }
 }
