@@ -18,6 +18,8 @@ import ninebark.gateway.http.ServerCertificates;
 public final class StartupText {
   private static final int MAX_FINDINGS = 4;
   private static final String LABEL = "  %-12s  ";
+  private static final String NEW_STORE =
+      " The store is NEW and empty; if you expected objects, stop it and mount their drives.";
 
   private StartupText() {}
 
@@ -30,6 +32,9 @@ public final class StartupText {
     var endpoint = store.url(store.address());
     var status = store.admin.status.view(endpoint);
     var text = new StringBuilder(headline(startTime));
+    if (store.isNew()) {
+      text.insert(text.indexOf(System.lineSeparator()), NEW_STORE);
+    }
     line(text, "endpoint", endpoint);
     line(text, "console", store.url(store.adminAddress()) + "/");
     store.websiteAddress().ifPresent(address -> line(text, "websites", store.url(address)));
@@ -37,9 +42,6 @@ public final class StartupText {
     line(text, "secret key", secret(store, terminal));
     store.machine().ifPresent(self -> machine(text, self));
     line(text, "data", store.data().root().toAbsolutePath().normalize() + store.indexPlace());
-    if (store.isNew()) {
-      line(text, "store", "NEW and empty; if you expected objects, stop it and mount their drives");
-    }
     line(text, "usable space", new StatusSummary(status).usableSpace());
     line(text, "may fail", new StatusSummary(status).mayFail());
     store.unusedDisks().forEach(sentence -> wrapped(text, "unused", sentence));
