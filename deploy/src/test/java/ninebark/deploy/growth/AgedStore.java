@@ -40,10 +40,19 @@ public final class AgedStore {
     for (var az : children(data.resolve("disks"))) {
       for (var disk : children(az)) {
         AgedDisks.age(disk, containerCount);
-        Folders.delete(disk.resolve("index-mirror"));
+        deleteMirror(disk.resolve("index-mirror"));
       }
     }
     return AgedIndex.fill(index, bucket, map -> stripes(map, config, size), inlineCount);
+  }
+
+  /** Keeps the files of the set, because a disk without them has no vote at the next start. */
+  private static void deleteMirror(Path folder) throws IOException {
+    for (var part : Files.exists(folder) ? children(folder) : List.<Path>of()) {
+      if (!part.getFileName().toString().startsWith("set")) {
+        Folders.delete(part);
+      }
+    }
   }
 
   private static ComputedStripes stripes(

@@ -167,7 +167,7 @@ class AlertModelTest {
     world.common.clear();
     world.pass(3 * HOUR);
     assertThat(world.phone.getLast().type()).as(world.story).isEqualTo(RESOLVED);
-    world.assertRest();
+    world.assertIdle();
   }
 
   @Test
@@ -265,7 +265,7 @@ class AlertModelTest {
       assertThat(phone.toString()).as(story).doesNotContain("diary");
       assertThat(index).as(story).isEqualTo(AlertState.EMPTY);
       assertThat(gateways).as(story).allMatch(one -> one.dispatch.isWell());
-      assertRest();
+      assertIdle();
     }
 
     void checkSuccession(Finding first, Finding second) {
@@ -312,7 +312,7 @@ class AlertModelTest {
         case IGNORED_FOR_DAYS -> {
           loseDrive("d1");
           pass(20 * HOUR);
-          assertRest();
+          assertIdle();
           gateways.forEach(Gateway::restart);
           pass(32 * HOUR);
         }
@@ -444,7 +444,7 @@ class AlertModelTest {
       assertThat(phone.getLast().title()).as(story).contains(title);
     }
 
-    private void assertRest() {
+    private void assertIdle() {
       roundCount = 0;
       writeCount = 0;
       advance(HOUR);
