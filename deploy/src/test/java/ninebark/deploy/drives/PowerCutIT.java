@@ -95,7 +95,8 @@ class PowerCutIT {
 
   @AfterEach
   void unmount() throws Exception {
-    shell("umount --lazy drive || true");
+    // Without a path, umount would go on to the mount of another test whose source has this name.
+    shell("umount --lazy $PWD/drive || true");
   }
 
   /** A single disk has no parity that could hide a loss. */

@@ -212,6 +212,14 @@ class BadSectorIT {
 
     store.replace(server, 5);
     store.scrub();
+    // Packing may have erased shards before their sectors were read, so the drive goes on ageing.
+    for (int i = 0;
+        i < 20 && !AgeingStore.says(server.await("/status", _ -> true), "series of errors");
+        i++) {
+      store.upload();
+      var _ = store.breakSectors(worse, Place.END, 1, kind -> kind.startsWith("containers"));
+      store.scrub();
+    }
 
     var warning = worse.folder + ".* has had a series of errors";
     Await.await(Machine.TIMEOUT, () -> Files.readString(alerts).matches("(?s).*" + warning + ".*"));

@@ -44,7 +44,7 @@ final class TestDrive implements AutoCloseable {
     this.fileSystem = fileSystem;
     home = Files.createDirectory(folder.resolveSibling(UUID.randomUUID().toString()));
     if (fileSystem.equals(IN_MEMORY)) {
-      shell("mkdir files && mount -t tmpfs -o size=8g,mode=755 drive files");
+      shell("mkdir files && mount -t tmpfs -o size=8g,mode=755 ageing files");
     } else {
       var lazy = fileSystem.equals("ext4") ? "-N 10000 -J size=8 -E lazy_itable_init=0" : "";
       shell(
@@ -119,7 +119,7 @@ final class TestDrive implements AutoCloseable {
   public void close() throws IOException {
     try {
       shell(
-          "umount --lazy %s; umount files || umount --lazy files; umount --lazy device; true"
+          "umount --lazy %s; umount $PWD/files || umount --lazy $PWD/files; umount --lazy $PWD/device; true"
               .formatted(folder));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
