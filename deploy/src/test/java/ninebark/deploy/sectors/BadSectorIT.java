@@ -167,26 +167,24 @@ class BadSectorIT {
 
   @Test
   @Tag("soak")
-  void the_rounds_notice_a_read_error_that_does_not_count_as_damage() throws Exception {
+  void the_rounds_notice_a_scrub_that_a_bad_sector_stops_for_good() throws Exception {
     var classes = Files.createDirectory(folder.resolve("planted"));
-    new SimulationProcess(classes, SimulationAgent.class, BadSectorIT.class)
-        .plant(
-            "storage-node/src/main/java/ninebark/storagenode/file/IoError.java",
-            "if (of(failure) != DEVICE || !responds(probe))",
-            "if (failure != null)");
+    var planter = new SimulationProcess(classes, SimulationAgent.class, BadSectorIT.class);
+    planter.plant(
+        "scrubber/src/main/java/ninebark/scrubber/scrub/DiskScrub.java",
+        "MAX_ATTEMPTS = 5;",
+        "MAX_ATTEMPTS = Integer.MAX_VALUE;");
+    planter.plant(
+        "storage-node/src/main/java/ninebark/storagenode/file/IoError.java",
+        "if (of(failure) != DEVICE || !responds(probe))",
+        "if (failure != null)");
     addServer(SETTINGS, "ext4", "xfs", "ext4").patch(classes);
     store.start();
-    var drive = store.first().drives.get(1);
-    assertThat(store.breakSectors(drive, Place.END, 1, kind -> kind.startsWith("containers")))
-        .isNotEmpty();
+    breakOneSectorIn(store.first().drives.get(1), 1, 3, 5, 7);
 
-    assertThatThrownBy(
-            () -> {
-              store.scrub();
-              store.takeAtItsWord(store.awaitHealed());
-            })
+    assertThatThrownBy(store::scrub)
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("SHARDS_MISSING");
+        .hasMessageContaining("\"done\":false");
   }
 
   @Test
@@ -217,7 +215,9 @@ class BadSectorIT {
         i < 20 && !AgeingStore.says(server.await("/status", _ -> true), "series of errors");
         i++) {
       store.upload();
-      var _ = store.breakSectors(worse, Place.END, 1, kind -> kind.startsWith("containers"));
+      for (var place : List.of(Place.MIDDLE, Place.END)) {
+        var _ = store.breakSectors(worse, place, 1, kind -> kind.startsWith("containers"));
+      }
       store.scrub();
     }
 
