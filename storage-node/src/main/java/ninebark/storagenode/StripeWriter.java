@@ -38,8 +38,8 @@ public interface StripeWriter extends AutoCloseable {
   void setRecoveryRecord(RecoveryRecord recoveryRecord);
 
   /**
-   * Writes the remaining data, and returns the extents in order. Waits until so many shards are
-   * fsynced that one more may be lost.
+   * Writes the remaining data, and returns the extents in order. Waits until the durable shards
+   * would survive the loss of one more.
    */
   List<Extent> finish() throws IOException;
 
