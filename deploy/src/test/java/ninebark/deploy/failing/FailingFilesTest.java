@@ -17,9 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.fixture.Mounts;
 import ninebark.deploy.fixture.PreloadedLibrary;
-import ninebark.deploy.simulation.SimulationAgent;
-import ninebark.deploy.simulation.SimulationProcess;
 import ninebark.storagenode.fixture.JvmOptions;
+import ninebark.storagenode.fixture.PlantedBugs;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,8 +76,7 @@ class FailingFilesTest {
   @EnumSource
   @Tag("soak")
   void a_missing_fix_is_noticed(Fix fix) throws Exception {
-    new SimulationProcess(folder, SimulationAgent.class, Sweep.class)
-        .plant(fix.source, fix.on, fix.off);
+    new PlantedBugs(folder).plant(fix.source, fix.on, fix.off);
 
     assertThatThrownBy(() -> sweep(List.of(fix.fault))).hasMessageContaining(fix.symptom);
   }

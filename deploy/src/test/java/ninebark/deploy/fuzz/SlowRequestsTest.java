@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
-import ninebark.deploy.simulation.SimulationAgent;
-import ninebark.deploy.simulation.SimulationProcess;
+import ninebark.storagenode.fixture.PlantedBugs;
 import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.Tag;
@@ -72,8 +71,7 @@ class SlowRequestsTest {
   @EnumSource
   @Tag("soak")
   void a_missing_fix_is_noticed(SlowFault fault) throws Exception {
-    new SimulationProcess(folder, SimulationAgent.class, SlowRequestSearch.class)
-        .plant(GATEWAY + fault.source, fault.on, fault.off);
+    new PlantedBugs(folder).plant(GATEWAY + fault.source, fault.on, fault.off);
 
     var faults = search(fault.value, 0, false);
 

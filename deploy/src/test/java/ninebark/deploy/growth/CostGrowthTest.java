@@ -13,10 +13,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import ninebark.deploy.admin.sizing.Load;
 import ninebark.deploy.admin.sizing.WorkCosts;
 import ninebark.deploy.growth.Measurement.Situation;
+import ninebark.deploy.project.ProjectFiles;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -116,18 +116,12 @@ class CostGrowthTest {
   void every_method_that_declares_its_cost_is_measured() throws IOException {
     var declaration = Pattern.compile("(?s)@Cost\\.Declared\\(.*?\\).*?(\\w+)\\(");
     var declared = new ArrayList<String>();
-    try (var modules = Files.list(Path.of(".."))) {
-      for (var sources : modules.map(module -> module.resolve("src/main/java")).toList()) {
-        try (var files = Files.isDirectory(sources) ? Files.walk(sources) : Stream.<Path>empty()) {
-          for (var file : files.filter(Files::isRegularFile).toList()) {
-            var type = file.getFileName().toString().replace(".java", ".");
-            declaration
-                .matcher(Files.readString(file))
-                .results()
-                .forEach(method -> declared.add(type + method.group(1)));
-          }
-        }
-      }
+    for (var file : ProjectFiles.mainSources()) {
+      var type = file.getFileName().toString().replace(".java", ".");
+      declaration
+          .matcher(Files.readString(file))
+          .results()
+          .forEach(method -> declared.add(type + method.group(1)));
     }
     assertThat(RUNS.getLast().declared()).containsExactlyInAnyOrderElementsOf(declared);
   }

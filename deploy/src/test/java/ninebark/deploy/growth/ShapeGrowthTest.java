@@ -8,8 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import ninebark.deploy.simulation.SimulationAgent;
-import ninebark.deploy.simulation.SimulationProcess;
+import ninebark.storagenode.fixture.PlantedBugs;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,8 +50,7 @@ class ShapeGrowthTest {
   @EnumSource
   @Tag("soak")
   void a_missing_fix_is_noticed(Fix fix) throws Exception {
-    new SimulationProcess(folder, SimulationAgent.class, ShapeRun.class)
-        .plant(fix.source, fix.on, fix.off);
+    new PlantedBugs(folder).plant(fix.source, fix.on, fix.off);
 
     assertThat(violations(List.of(fix.dimension)))
         .anyMatch(sentence -> sentence.startsWith(fix.symptom + " grows"));

@@ -9,7 +9,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import ninebark.deploy.simulation.SimulationProcess;
+import ninebark.storagenode.fixture.PlantedBugs;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -80,7 +80,7 @@ class IntruderModelTest {
   @ParameterizedTest
   @EnumSource
   void a_missing_protection_is_noticed(Protection protection) throws Exception {
-    new SimulationProcess(folder, IntruderModel.class, IntruderModel.class)
+    new PlantedBugs(folder)
         .plant(
             "deploy/src/main/java/ninebark/deploy/membership/" + protection.type + ".java",
             protection.on,

@@ -12,9 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import ninebark.deploy.fixture.Mounts;
 import ninebark.deploy.fixture.PreloadedLibrary;
-import ninebark.deploy.simulation.SimulationAgent;
-import ninebark.deploy.simulation.SimulationProcess;
 import ninebark.storagenode.fixture.JvmOptions;
+import ninebark.storagenode.fixture.PlantedBugs;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,8 +67,7 @@ class OwnerModelTest {
   @Tag("soak")
   void a_missing_fix_is_noticed(Fix fix) throws Exception {
     for (var edit : fix.edits) {
-      new SimulationProcess(folder, SimulationAgent.class, OwnerModel.class)
-          .plant(edit.source(), edit.on(), edit.off());
+      new PlantedBugs(folder).plant(edit.source(), edit.on(), edit.off());
     }
     assertThatThrownBy(() -> play("-Dninebark.patience=180", List.of(fix.script)))
         .hasMessageContaining(fix.symptom);

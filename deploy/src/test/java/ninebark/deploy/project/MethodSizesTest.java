@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -47,7 +46,7 @@ class MethodSizesTest {
   void only_the_listed_methods_have_more_than_70_lines_or_20_branches() throws IOException {
     var compiler = ToolProvider.getSystemJavaCompiler();
     try (var files = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8)) {
-      var sources = files.getJavaFileObjectsFromPaths(sources());
+      var sources = files.getJavaFileObjectsFromPaths(ProjectFiles.mainSources());
       var task =
           (JavacTask) compiler.getTask(null, files, null, List.of("-proc:none"), null, sources);
       for (var unit : task.parse()) {
@@ -57,22 +56,6 @@ class MethodSizesTest {
     assertThat(longMethods)
         .as("divide a new long method, and delete a shortened one from %s", EXCEPTIONS)
         .containsExactlyInAnyOrderElementsOf(Files.readAllLines(EXCEPTIONS));
-  }
-
-  private static List<Path> sources() throws IOException {
-    var sources = new ArrayList<Path>();
-    try (var modules = Files.list(Path.of(".."))) {
-      for (var root :
-          modules
-              .map(module -> module.resolve("src/main/java"))
-              .filter(Files::isDirectory)
-              .toList()) {
-        try (var files = Files.walk(root)) {
-          files.filter(file -> file.toString().endsWith(".java")).forEach(sources::add);
-        }
-      }
-    }
-    return sources;
   }
 
   /** Finds the long methods of one file. */

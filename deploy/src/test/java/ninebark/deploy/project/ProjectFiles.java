@@ -8,12 +8,59 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** The sources and pages of the project, without the results of builds. */
 public final class ProjectFiles {
   static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
   private ProjectFiles() {}
+
+  /** Returns the folders of the Maven modules. */
+  public static List<Path> modules() throws IOException {
+    return Pattern.compile("<module>([^<]+)</module>")
+        .matcher(Files.readString(ROOT.resolve("pom.xml")))
+        .results()
+        .map(module -> ROOT.resolve(module.group(1)))
+        .toList();
+  }
+
+  /** Returns the Java files of the product. */
+  public static List<Path> mainSources() throws IOException {
+    return sourcesIn("src/main/java");
+  }
+
+  /** Returns the Java files of the tests and of their fixtures. */
+  public static List<Path> testSources() throws IOException {
+    return sourcesIn("src/test/java");
+  }
+
+  /**
+   * Returns the matches of a pattern in some sources, each with the name of its file.
+   *
+   * @param exempt a pattern for the ends of paths that are skipped, without {@code .java}
+   */
+  static List<String> find(List<Path> sources, String forbidden, String exempt) throws IOException {
+    var pattern = Pattern.compile(forbidden);
+    var found = new ArrayList<String>();
+    for (var file : sources) {
+      var name = "/" + ROOT.relativize(file);
+      if (!name.matches(".*/(?:" + exempt + ")\\.java")) {
+        pattern
+            .matcher(Files.readString(file))
+            .results()
+            .forEach(hit -> found.add(name + ": " + hit.group()));
+      }
+    }
+    return found;
+  }
+
+  private static List<Path> sourcesIn(String folder) throws IOException {
+    var roots = modules().stream().map(module -> module.resolve(folder)).toList();
+    return endingWith(".java").stream()
+        .filter(file -> roots.stream().anyMatch(file::startsWith))
+        .toList();
+  }
 
   public static List<Path> endingWith(String... endings) throws IOException {
     var found = new ArrayList<Path>();

@@ -3,10 +3,7 @@ package ninebark.deploy.project;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Holds the sources of all tests to the habits that keep the gate readable and repeatable. */
@@ -43,17 +40,6 @@ class TestHabitsTest {
 
   /** Returns the matches in the sources of all tests, except in the classes that are exempt. */
   private static List<String> find(String forbidden, String exempt) throws IOException {
-    var pattern = Pattern.compile(forbidden);
-    var found = new ArrayList<String>();
-    for (var file : ProjectFiles.endingWith(".java")) {
-      var name = "/" + ProjectFiles.ROOT.relativize(file);
-      if (name.contains("/src/test/") && !name.matches(".*/(?:" + exempt + ")\\.java")) {
-        pattern
-            .matcher(Files.readString(file))
-            .results()
-            .forEach(hit -> found.add(name + ": " + hit.group()));
-      }
-    }
-    return found;
+    return ProjectFiles.find(ProjectFiles.testSources(), forbidden, exempt);
   }
 }

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ninebark.deploy.project.ProjectFiles;
 import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.record.Since;
@@ -128,12 +129,10 @@ class ReleasedRecordsTest {
   }
 
   private static List<Path> classFolders() throws IOException {
-    try (var folders = Files.list(Path.of(".."))) {
-      return folders
-          .filter(folder -> Files.isDirectory(folder.resolve("src/main/java")))
-          .map(module -> module.resolve("target/classes"))
-          .toList();
-    }
+    return ProjectFiles.modules().stream()
+        .filter(folder -> Files.isDirectory(folder.resolve("src/main/java")))
+        .map(module -> module.resolve("target/classes"))
+        .toList();
   }
 
   /** Returns the constants of a codec's class, and of the generic classes that contain a codec. */

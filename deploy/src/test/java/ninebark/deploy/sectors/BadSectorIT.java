@@ -13,8 +13,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import ninebark.deploy.fixture.Await;
 import ninebark.deploy.sectors.AgeingStore.Place;
-import ninebark.deploy.simulation.SimulationAgent;
-import ninebark.deploy.simulation.SimulationProcess;
+import ninebark.storagenode.fixture.PlantedBugs;
 import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.AfterEach;
@@ -169,7 +168,7 @@ class BadSectorIT {
   @Tag("soak")
   void the_rounds_notice_a_scrub_that_a_bad_sector_stops_for_good() throws Exception {
     var classes = Files.createDirectory(folder.resolve("planted"));
-    var planter = new SimulationProcess(classes, SimulationAgent.class, BadSectorIT.class);
+    var planter = new PlantedBugs(classes);
     planter.plant(
         "scrubber/src/main/java/ninebark/scrubber/scrub/DiskScrub.java",
         "MAX_ATTEMPTS = 5;",

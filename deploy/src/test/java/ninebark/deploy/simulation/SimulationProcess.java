@@ -12,7 +12,6 @@ import java.util.jar.Attributes;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
-import javax.tools.ToolProvider;
 import ninebark.storagenode.fixture.JvmOptions;
 
 /**
@@ -110,28 +109,5 @@ public record SimulationProcess(Path folder, Class<?> agentClass, Class<?> mainC
               System.out.println(line);
               text.append(line).append('\n');
             });
-  }
-
-  /** Plants a bug in a class of the store, which the next simulation uses. */
-  public void plant(String source, String correct, String wrong) throws IOException {
-    var path = Path.of("..", source);
-    var text = Files.readString(path);
-    assertThat(text).as("%s, into which a fault is put", source).contains(correct);
-    var changed = folder.resolve(path.getFileName());
-    Files.writeString(changed, text.replace(correct, wrong));
-    int status =
-        ToolProvider.getSystemJavaCompiler()
-            .run(
-                null,
-                null,
-                null,
-                "-proc:none",
-                "-nowarn",
-                "-d",
-                folder.toString(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                changed.toString());
-    assertThat(status).isZero();
   }
 }

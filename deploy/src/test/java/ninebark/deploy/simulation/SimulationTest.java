@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import ninebark.storagenode.fixture.PlantedBugs;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -74,7 +75,7 @@ class SimulationTest {
   }
 
   private void plant(String source, String correct, String wrong) throws IOException {
-    process().plant(source, correct, wrong);
+    new PlantedBugs(folder).plant(source, correct, wrong);
   }
 
   @Test

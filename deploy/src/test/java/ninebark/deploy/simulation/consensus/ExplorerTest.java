@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import ninebark.deploy.simulation.SimulationProcess;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.fixture.PlantedBugs;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -94,7 +95,7 @@ class ExplorerTest {
       var correction = Correction.valueOf(name);
       Folders.delete(folder.resolve("ninebark"));
       for (var edit : correction.edits) {
-        process().plant(edit.source(), edit.on(), edit.off());
+        new PlantedBugs(folder).plant(edit.source(), edit.on(), edit.off());
       }
       System.out.println("without " + correction);
       assertThatThrownBy(() -> explore(FIRST_WITHOUT_OPENING, SOAK_SEEDS, UNLIMITED))
