@@ -27,7 +27,14 @@
     <module>scrubber</module>
     <module>lifecycle</module>
     <module>bench</module>
+    <module>deploy/setup</module>
+    <module>deploy/status</module>
+    <module>deploy/alerts</module>
+    <module>deploy/durability</module>
+    <module>deploy/sizing</module>
+    <module>deploy/membership</module>
     <module>deploy</module>
+    <module>deploy/simulation</module>
   </modules>
 
   <properties>
@@ -99,6 +106,8 @@
     <!-- The output folder of each module. The gate gives Error Prone another one, because it runs beside the tests. -->
     <ninebark.target>target</ninebark.target>
 
+    <!-- Tests run in the top-level folder of their module, so those of the modules inside deploy run in deploy. -->
+    <ninebark.test-folder>${project.basedir}</ninebark.test-folder>
     <!-- The tests that Maven runs by default, which are those of './ninebark test'. The profiles below select more. -->
     <excludedGroups>gate, soak</excludedGroups>
     <ninebark.integration-tags>quick</ninebark.integration-tags>
@@ -141,6 +150,36 @@
       <dependency>
         <groupId>ninebark</groupId>
         <artifactId>ninebark-bench</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>ninebark</groupId>
+        <artifactId>ninebark-setup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>ninebark</groupId>
+        <artifactId>ninebark-status</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>ninebark</groupId>
+        <artifactId>ninebark-alerts</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>ninebark</groupId>
+        <artifactId>ninebark-durability</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>ninebark</groupId>
+        <artifactId>ninebark-sizing</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>ninebark</groupId>
+        <artifactId>ninebark-membership</artifactId>
         <version>${project.version}</version>
       </dependency>
 
@@ -578,6 +617,7 @@
           <version>${surefire.version}</version>
           <configuration>
             <!-- For 'mvn test' and IDEs. './ninebark test' has a queue of its own, in .ci/runner. -->
+            <workingDirectory>${ninebark.test-folder}</workingDirectory>
             <systemPropertyVariables>
               <jqwik.database>${project.build.directory}/jqwik</jqwik.database>
             </systemPropertyVariables>

@@ -13,15 +13,11 @@
   <dependencies>
     <dependency>
       <groupId>ninebark</groupId>
-      <artifactId>ninebark-gateway</artifactId>
+      <artifactId>ninebark-alerts</artifactId>
     </dependency>
     <dependency>
       <groupId>ninebark</groupId>
-      <artifactId>ninebark-scrubber</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>ninebark</groupId>
-      <artifactId>ninebark-lifecycle</artifactId>
+      <artifactId>ninebark-membership</artifactId>
     </dependency>
     <dependency>
       <groupId>ninebark</groupId>
@@ -32,29 +28,12 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
-      <groupId>tools.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-registry-prometheus</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.eclipse.angus</groupId>
-      <artifactId>angus-mail</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.opentelemetry</groupId>
-      <artifactId>opentelemetry-exporter-otlp</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.opentelemetry</groupId>
-      <artifactId>opentelemetry-exporter-sender-jdk</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.opentelemetry.proto</groupId>
@@ -129,6 +108,24 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <!-- The simulators start stores as these tests do. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <includes>
+                <include>ninebark/deploy/fixture/**</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

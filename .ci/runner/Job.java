@@ -1,3 +1,4 @@
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -12,16 +13,21 @@ record Job(Jvm jvm, String className, String tags, List<String> methods) {
   /**
    * What a JVM is started with and cannot change later. Jobs with equal values can share a JVM.
    *
-   * @param module the Maven module, which decides the class path and the working folder
+   * @param module the path of the Maven module, which decides the class path
    * @param hasSplitIndex whether {@code TestStore} starts a cluster with a split index
    */
-  record Jvm(String module, boolean hasSplitIndex) {}
+  record Jvm(String module, boolean hasSplitIndex) {
+    /** Returns the top-level folder of the module, in which its tests run. */
+    String folder() {
+      return Path.of(module).getName(0).toString();
+    }
+  }
 
   /**
    * Returns the name in reports and in the table of durations, such as {@code deploy/PacksTest}.
    */
   String name() {
     var simpleName = className.substring(className.lastIndexOf('.') + 1);
-    return jvm.module() + "/" + simpleName + (jvm.hasSplitIndex() ? "+split" : "");
+    return jvm.folder() + "/" + simpleName + (jvm.hasSplitIndex() ? "+split" : "");
   }
 }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** A selection of tests by their tags. CONTRIBUTING.md explains when a test gets which tag. */
 enum Suite {
@@ -107,10 +108,11 @@ enum Suite {
   private record TestClass(String module, String name, Path source) {
     static List<TestClass> findAll(Path root) throws IOException {
       var found = new ArrayList<TestClass>();
-      try (var modules = Files.list(root)) {
+      var deploy = root.resolve("deploy");
+try (var modules = Stream.concat(Files.list(root), Files.isDirectory(deploy) ? Files.list(deploy) : Stream.empty())) {
         for (var module : modules.sorted().toList()) {
           var sources = module.resolve("src/test/java");
-          if (!Files.isDirectory(sources)) {
+          if (!Files.isDirectory(sources) ) {
             continue;
           }
           try (var files = Files.walk(sources)) {
@@ -118,7 +120,7 @@ enum Suite {
               var path = sources.relativize(file).toString();
               if (path.endsWith("Test.java") || path.endsWith("IT.java")) {
                 var name = path.substring(0, path.lastIndexOf('.')).replace('/', '.');
-                found.add(new TestClass(module.getFileName().toString(), name, file));
+                found.add(new TestClass(root.relativize(module).toString(), name, file));
               }
             }
           }

@@ -54,8 +54,7 @@ final class TestJvm implements AutoCloseable {
    */
   TestJvm(Path root, Job.Jvm kind, boolean isGate, List<String> properties) throws IOException {
     this.kind = kind;
-    var module = root.resolve(kind.module());
-    var target = module.resolve("target");
+    var target = root.resolve(kind.module()).resolve("target");
     int number = STARTED_COUNT.incrementAndGet();
     outcomeFile = Files.createTempFile(target, "outcome", null);
     var command = new ArrayList<>(List.of(JAVA_PROGRAMS.resolve("java").toString()));
@@ -79,13 +78,13 @@ final class TestJvm implements AutoCloseable {
     command.addAll(List.of("-cp", String.join(File.pathSeparator, classPath)));
     command.addAll(List.of(ClassRunner.class.getName(), outcomeFile.toString()));
     process =
-        new ProcessBuilder(command).directory(module.toFile()).redirectErrorStream(true).start();
+        new ProcessBuilder(command).directory(root.resolve(kind.folder()).toFile()).redirectErrorStream(true).start();
     var reader = Thread.ofPlatform().daemon().start(this::copyOutput);
     Thread.ofVirtual().start(() -> signalEnd(reader));
   }
 
   private static List<String> compilerFlags(Path root, Job.Jvm kind, boolean isGate) {
-    return switch (kind.module()) {
+    return switch (kind.folder()) {
       // The Vector API is only usable with the optimizing compiler.
       case "erasure", "bench" -> List.of();
       case "deploy" ->

@@ -4,15 +4,9 @@
  * <p>{@link Main} lists all commands. Most of them lie in {@code admin}, and only send requests to
  * a running server. This package has the commands that start a server or work on its data folder,
  * such as {@link ServerCommand} and {@link RecoverCommand}, and some that draw on several packages
- * of {@code admin}. Below it are three layers:
- *
- * <ul>
- *   <li>{@code process} builds, starts and stops the parts of a running server.
- *   <li>{@code admin} has a package for each subject of administration, and {@code membership}
- *       beside it decides how machines join and leave a cluster.
- *   <li>{@code setup} reads the configuration and the secrets, and prepares the data folder and the
- *       disks.
- * </ul>
+ * of {@code admin}. Below it, {@code process} builds, starts and stops the parts of a running
+ * server, and {@code admin} has a package for each subject of administration. Everything else is in
+ * the modules that it uses.
  *
  * <p>To follow a start, read {@link ServerCommand} and then {@link ninebark.deploy.process.Store}.
  */

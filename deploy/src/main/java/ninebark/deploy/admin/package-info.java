@@ -8,8 +8,8 @@
  * prints as text or as JSON, and that the console can read too. {@code upgrade} is a small example.
  * The listener and its rights are in {@code gateway.services.admin}.
  *
- * <p>Some packages also have logic of their own, above all {@code status}, {@code alerts}, {@code
- * durability} and {@code sizing}. {@code cluster} starts only test clusters; the command {@code
- * node} for real ones is in {@code deploy.membership}.
+ * <p>Subjects with logic of their own are modules below this one: {@code status}, {@code alerts},
+ * {@code durability}, {@code sizing} and {@code membership}. {@code cluster} starts only test
+ * clusters, and {@code node} administers real ones.
  */
 package ninebark.deploy.admin;

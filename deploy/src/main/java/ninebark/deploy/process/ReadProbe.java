@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
-import ninebark.deploy.admin.status.RecentResult;
+import ninebark.deploy.status.RecentResult;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.storagenode.Deadline;

@@ -5,13 +5,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
-import ninebark.deploy.admin.status.Finding;
-import ninebark.deploy.admin.status.StatusSummary;
-import ninebark.deploy.admin.status.StatusView;
 import ninebark.deploy.membership.Machine;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.deploy.setup.text.Terminal;
+import ninebark.deploy.status.Finding;
+import ninebark.deploy.status.StatusSummary;
+import ninebark.deploy.status.StatusView;
 import ninebark.gateway.http.ServerCertificates;
 
 /** The text printed after the start: addresses, keys, and a summary of the status. */

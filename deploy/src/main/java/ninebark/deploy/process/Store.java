@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import ninebark.deploy.admin.alerts.Alerter;
+import ninebark.deploy.alerts.Alerter;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.membership.Machine;
 import ninebark.deploy.membership.MemberSurvey;

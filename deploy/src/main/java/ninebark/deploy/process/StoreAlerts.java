@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import ninebark.deploy.admin.alerts.Alerter;
+import ninebark.deploy.alerts.Alerter;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.membership.Machine;
 import ninebark.storagenode.trust.ProcessRole;

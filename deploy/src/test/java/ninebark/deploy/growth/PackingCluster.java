@@ -25,7 +25,7 @@ import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.sizing.WorkCosts;
+import ninebark.deploy.sizing.WorkCosts;
 import ninebark.erasure.Scheme;
 import ninebark.lifecycle.garbage.GarbageCollectionConfig;
 import ninebark.lifecycle.garbage.GarbageCollector;

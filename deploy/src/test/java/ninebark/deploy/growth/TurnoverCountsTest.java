@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.sizing.GarbageModel;
+import ninebark.deploy.sizing.GarbageModel;
 import ninebark.lifecycle.pack.GarbageBudget;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;

@@ -22,7 +22,7 @@ import ninebark.erasure.durability.Figures;
  */
 final class LabExercise {
   private static final Path SOURCE =
-      Path.of("src/main/resources/ninebark/deploy/admin/durability/exercises.html");
+      Path.of("durability/src/main/resources/ninebark/deploy/durability/exercises.html");
   private static final Pattern NUMBER = Pattern.compile("\\d+(?:,\\d{3})*(?:\\.\\d+)?(?:e-?\\d+)?");
 
   /** Digits that are no numbers: those of tags and of the names of codes. */

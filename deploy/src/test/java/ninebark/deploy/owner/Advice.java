@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import ninebark.deploy.admin.status.Finding;
 import ninebark.deploy.process.StoreParts;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.status.Finding;
 
 /**
  * Follows the remedies that {@code status} prints. For any other text the owner waits, so a finding

@@ -8,8 +8,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.status.Finding;
 import ninebark.deploy.process.StoreParts;
+import ninebark.deploy.status.Finding;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.wire.CutLink;
 

@@ -16,7 +16,8 @@ enum Fix {
           "isLate || !verified.equals(Optional.of(situation()))",
           "verified.isEmpty()"),
       new Edit(
-          "admin/status/DataFolderTolerance",
+          "deploy/status/src/main/java/ninebark/deploy/",
+          "status/DataFolderTolerance",
           "Optional.ofNullable(keys().shares().get(machine))",
           "Optional.empty()")),
 
@@ -24,13 +25,18 @@ enum Fix {
   NARROWER_CODES(
       "1013:SYSTEM_DISK:3:JOIN,JOIN,LOSE_MACHINE",
       "have not taken over all of its data",
-      new Edit("membership/MemberMap", "draining.add(disk.disk())", "{}")),
+      new Edit(
+          "deploy/membership/src/main/java/ninebark/deploy/",
+          "membership/MemberMap",
+          "draining.add(disk.disk())",
+          "{}")),
 
   /** A start derived its disks from their number, and so created a disk on the system disk. */
   LISTED_DISKS(
       "5:SYSTEM_DISK:5:DRAIN_DRIVE,SWAP_DRIVES",
       "has the owner's drives",
       new Edit(
+          "deploy/setup/src/main/java/ninebark/deploy/",
           "setup/plan/ListedDisks",
           "var knownIds =",
           "if (!layout.isEmpty()) return LocalDisks.extend(data.root(), data.cluster(), known, layout, config.disk(), UUID::randomUUID); var knownIds =")),

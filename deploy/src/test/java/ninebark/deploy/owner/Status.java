@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import ninebark.deploy.admin.status.Finding;
+import ninebark.deploy.status.Finding;
 import ninebark.gateway.services.admin.AdminJson;
 import tools.jackson.databind.JsonNode;
 

@@ -9,7 +9,6 @@ import java.lang.classfile.Instruction;
 import java.lang.classfile.instruction.LineNumber;
 import java.lang.constant.ClassDesc;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -22,15 +21,10 @@ record CompiledMethod(String owner, List<CodeElement> code) {
   /** Returns the methods of the main code of all modules. */
   static List<CompiledMethod> ofAllModules() throws IOException {
     var methods = new ArrayList<CompiledMethod>();
-    try (var modules = Files.newDirectoryStream(Path.of(".."))) {
-      for (var module : modules) {
-        var classes = module.resolve("target/classes/ninebark");
-        if (Files.isDirectory(classes)) {
-          try (var files = Files.walk(classes)) {
-            for (var file : files.filter(each -> each.toString().endsWith(".class")).toList()) {
-              methods.addAll(parse(Files.readAllBytes(file)));
-            }
-          }
+    for (var classes : ProjectFiles.classFolders()) {
+      try (var files = Files.walk(classes)) {
+        for (var file : files.filter(each -> each.toString().endsWith(".class")).toList()) {
+          methods.addAll(parse(Files.readAllBytes(file)));
         }
       }
     }

@@ -15,7 +15,6 @@ import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.constant.DirectMethodHandleDesc;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,9 +28,6 @@ import org.junit.jupiter.api.Test;
  * outside can then take hours. Use RE2/J or {@code Texts} instead.
  */
 class LinearParsingTest {
-  private static final List<String> MODULES =
-      List.of("erasure", "storage-node", "metadata", "gateway", "scrubber", "lifecycle", "deploy");
-
   /** In these modules, text of any client reaches the methods that change its case. */
   private static final Set<String> TAKE_REQUESTS = Set.of("storage-node", "metadata", "gateway");
 
@@ -54,8 +50,12 @@ class LinearParsingTest {
   void the_store_uses_no_pattern_that_backtracks_and_only_patterns_that_compile()
       throws IOException {
     var faults = new ArrayList<String>();
-    for (var module : MODULES) {
-      try (var files = Files.walk(Path.of("..", module, "target", "classes"))) {
+    for (var folder : ProjectFiles.classFolders()) {
+      var module = ProjectFiles.ROOT.relativize(folder).getName(0).toString();
+      if (module.equals("bench")) {
+        continue;
+      }
+      try (var files = Files.walk(folder)) {
         var classes = files.filter(file -> file.toString().endsWith(".class")).toList();
         assertThat(classes).as(module).isNotEmpty();
         for (var file : classes) {

@@ -127,7 +127,15 @@ class ModuleDependenciesTest {
           "lifecycle",
           List.of("", "access rules", "pack", "garbage", "archive", "backup", "tier"),
           "deploy",
-          List.of("setup", "admin membership", "process", ""));
+          List.of(
+              "setup",
+              "status",
+              "alerts durability",
+              "sizing",
+              "membership",
+              "admin",
+              "process",
+              ""));
 
   @TestFactory
   Stream<DynamicTest> inside_a_module_a_layer_depends_on_lower_layers_only() {

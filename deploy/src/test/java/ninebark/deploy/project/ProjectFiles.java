@@ -16,12 +16,19 @@ public final class ProjectFiles {
 
   private ProjectFiles() {}
 
-  /** Returns the folders of the Maven modules. */
-  public static List<Path> modules() throws IOException {
+  private static List<Path> modules() throws IOException {
     return Pattern.compile("<module>([^<]+)</module>")
         .matcher(Files.readString(ROOT.resolve("pom.xml")))
         .results()
         .map(module -> ROOT.resolve(module.group(1)))
+        .toList();
+  }
+
+  /** Returns the folders with the compiled classes of the product, one for each module. */
+  public static List<Path> classFolders() throws IOException {
+    return modules().stream()
+        .filter(module -> Files.isDirectory(module.resolve("src/main/java")))
+        .map(module -> module.resolve("target/classes"))
         .toList();
   }
 

@@ -19,6 +19,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ninebark.deploy.project.ProjectFiles;
 
 /**
  * Describes the JSON documents that commands and servers send to each other. These are the records
@@ -26,7 +27,8 @@ import java.util.stream.Stream;
  * StatusView.class}, because that is how the receiver reads them.
  */
 final class AdminDocuments {
-  private static final String READERS = ".*/ninebark/deploy/(admin/.*|.*Command)\\.class";
+  private static final String READERS =
+      ".*/ninebark/deploy/((admin|alerts|durability|sizing|status)/.*|.*Command)\\.class";
 
   /** The type of each value by its path, such as {@code StatusView.disks.*.usedBytes}. */
   private final SortedMap<String, String> types = new TreeMap<>();
@@ -36,20 +38,17 @@ final class AdminDocuments {
 
   private AdminDocuments() {}
 
-  /**
-   * Returns the type of each value of each document by its path.
-   *
-   * @param classes the folder with the compiled classes of the module 'deploy'
-   */
-  static SortedMap<String, String> describe(Path classes)
-      throws IOException, ClassNotFoundException {
+  /** Returns the type of each value of each document by its path. */
+  static SortedMap<String, String> describe() throws IOException, ClassNotFoundException {
     var documents = new AdminDocuments();
-    try (var files = Files.walk(classes.resolve("ninebark/deploy"))) {
-      for (var file : files.filter(each -> each.toString().matches(READERS)).toList()) {
-        for (var name : classLiterals(file)) {
-          var type = Class.forName(name, false, AdminDocuments.class.getClassLoader());
-          if (type.isRecord()) {
-            documents.visit(name.substring(name.lastIndexOf('.') + 1), type);
+    for (var classes : ProjectFiles.classFolders()) {
+      try (var files = Files.walk(classes)) {
+        for (var file : files.filter(each -> each.toString().matches(READERS)).toList()) {
+          for (var name : classLiterals(file)) {
+            var type = Class.forName(name, false, AdminDocuments.class.getClassLoader());
+            if (type.isRecord()) {
+              documents.visit(name.substring(name.lastIndexOf('.') + 1), type);
+            }
           }
         }
       }

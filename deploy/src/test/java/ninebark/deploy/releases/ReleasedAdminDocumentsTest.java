@@ -33,7 +33,7 @@ class ReleasedAdminDocumentsTest {
 
   @BeforeAll
   static void describe() throws IOException, ClassNotFoundException {
-    current = AdminDocuments.describe(Path.of("target/classes"));
+    current = AdminDocuments.describe();
     Files.write(
         Path.of("target/admin.txt"),
         current.entrySet().stream()

@@ -39,12 +39,12 @@ class ReleasedRecordsTest {
   /** The JSON documents, and the names from which keys and rows are derived. */
   private static final List<String> WITHOUT_CODEC =
       List.of(
-          "deploy.admin.alerts.AlertState",
-          "deploy.admin.alerts.AlertStorage$History",
-          "deploy.admin.alerts.AlertStorage$Receivers",
-          "deploy.admin.alerts.AlertStorage$Saved",
-          "deploy.admin.status.Links",
-          "deploy.admin.status.ShareReport",
+          "deploy.alerts.AlertState",
+          "deploy.alerts.AlertStorage$History",
+          "deploy.alerts.AlertStorage$Receivers",
+          "deploy.alerts.AlertStorage$Saved",
+          "deploy.status.Links",
+          "deploy.status.ShareReport",
           "deploy.membership.Applicant",
           "deploy.membership.Greeting",
           "deploy.membership.MemberReply",
@@ -116,7 +116,7 @@ class ReleasedRecordsTest {
   private static List<Field> fieldsOfAllModules() throws IOException, ClassNotFoundException {
     var fields = new ArrayList<Field>();
     var loader = ReleasedRecordsTest.class.getClassLoader();
-    for (var root : classFolders()) {
+    for (var root : ProjectFiles.classFolders()) {
       try (var files = Files.walk(root)) {
         for (var file : files.filter(each -> each.toString().endsWith(".class")).toList()) {
           var name =
@@ -126,13 +126,6 @@ class ReleasedRecordsTest {
       }
     }
     return fields;
-  }
-
-  private static List<Path> classFolders() throws IOException {
-    return ProjectFiles.modules().stream()
-        .filter(folder -> Files.isDirectory(folder.resolve("src/main/java")))
-        .map(module -> module.resolve("target/classes"))
-        .toList();
   }
 
   /** Returns the constants of a codec's class, and of the generic classes that contain a codec. */

@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.client.CommandGroup;
+import ninebark.deploy.alerts.AlertEndpoints;
+import ninebark.deploy.alerts.AlertsView;
 import ninebark.deploy.setup.config.ReceiverConfig;
 import ninebark.deploy.setup.config.ReceiverConfig.Kind;
 import ninebark.gateway.services.admin.AdminJson;

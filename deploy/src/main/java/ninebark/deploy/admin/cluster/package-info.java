@@ -1,6 +1,6 @@
 /**
  * The command {@code ninebark lab cluster}, which runs a test cluster on one machine and lets parts
- * of it fail. Real clusters are administered in {@code deploy.membership}.
+ * of it fail. Real clusters are administered in {@code admin.node}.
  *
  * <p>{@link LocalCluster} starts ordinary members as separate processes, each with a folder of its
  * own. All state is in these folders, so a later {@link ClusterCommand} can find a process again to

@@ -5,6 +5,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import ninebark.deploy.setup.plan.Planning;
+import ninebark.deploy.sizing.ChangePreview;
 import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.planner.GroupBytes;

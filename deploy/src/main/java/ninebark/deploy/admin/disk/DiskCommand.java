@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.scrub.ScrubCommand;
+import ninebark.deploy.sizing.Addition;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.shard.LocalDisks;

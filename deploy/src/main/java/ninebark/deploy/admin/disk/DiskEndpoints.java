@@ -17,6 +17,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ninebark.deploy.setup.plan.JoiningDisks;
 import ninebark.deploy.setup.plan.Planning;
+import ninebark.deploy.sizing.Addition;
+import ninebark.deploy.sizing.ChangePreview;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminEndpoint.Request;

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import ninebark.deploy.sizing.ChangePreview;
 import ninebark.storagenode.units.Amounts;
 
 /**

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.bench.units.TimeSpanConverter;
 import ninebark.deploy.admin.client.AdminOptions;
+import ninebark.deploy.sizing.ChangePreview;
 import ninebark.gateway.services.admin.AdminJson;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;

@@ -1,17 +1,9 @@
 /**
- * Calculates the nines of durability and availability, by applying the models of the module {@code
- * erasure}.
+ * The command {@code ninebark durability}. {@link DurabilityCommand} and {@link
+ * AvailabilityCommand} take {@link AssumptionOptions assumptions} from the command line, and apply
+ * the models of the module {@code erasure} to them, for which they need no server.
  *
- * <p>The inputs have three sources. {@link DurabilityCommand} and {@link AvailabilityCommand} take
- * assumptions from the command line, and need no server. {@link PlannedDurability} describes a
- * store that does not exist yet. For a running store, {@link LiveClaims} combines assumptions with
- * the failures that it has measured, using {@link DriveRisks} for what fails together and {@link
- * Rebuilds} for how long a repair takes. These calculations are pure. {@link DurabilityMonitor}
- * repeats them in the server and warns when a storage class misses its goal, and {@link GoalAdvice}
- * finds the cheapest remedy.
- *
- * <p>The page of the lab ({@link LabPage}) repeats the models in JavaScript, so a change of a
- * formula belongs there too. Start at {@link DurabilityCommand} for the models, and at {@link
- * LiveClaims} for a real store.
+ * <p>The nines of a running store, and the page of the lab, come from {@link
+ * ninebark.deploy.durability}.
  */
 package ninebark.deploy.admin.durability;

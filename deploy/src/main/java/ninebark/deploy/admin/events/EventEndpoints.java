@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
-import ninebark.deploy.admin.alerts.TestMessages;
+import ninebark.deploy.alerts.TestMessages;
 import ninebark.gateway.events.destination.DestinationConfig;
 import ninebark.gateway.events.destination.Destinations;
 import ninebark.gateway.events.feed.ChangeFeeds;

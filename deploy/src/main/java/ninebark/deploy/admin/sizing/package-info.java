@@ -1,15 +1,5 @@
 /**
- * The command {@code ninebark plan}, which calculates an installation before its drives are bought.
- * It needs no server, and the calculation is pure.
- *
- * <p>{@link PlanCommand} describes the hardware and the load as an {@link Installation}. {@link
- * Plan} gets the codes and the nines from the same code as a running store, so the two agree. The
- * rest comes from models: {@link WorkCosts} gives the {@link Load} of each kind of work, {@link
- * GarbageModel} the deleted data that stays in packs, and {@link Network} the traffic between
- * machines. From these, the plan finds the usable space, the memory, and whether each kind of
- * background work fits into its interval. {@link PlanText} prints the result.
- *
- * <p>A test compares the formulas of {@link WorkCosts} with the counted work of a real store, so
- * they must follow a change of the workers. Start at {@link Plan}.
+ * The command {@code ninebark plan}, which describes an installation by its options, and has {@link
+ * ninebark.deploy.sizing} calculate it. It needs no server.
  */
 package ninebark.deploy.admin.sizing;

@@ -14,6 +14,7 @@ import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import ninebark.deploy.TopCommands;
 import ninebark.deploy.admin.sizing.PlanCommand;
+import ninebark.deploy.durability.LabPage;
 import ninebark.storagenode.planner.DurabilityConfig;
 import ninebark.storagenode.units.TimeSpan;
 import org.junit.jupiter.api.Test;
@@ -27,7 +28,7 @@ import tools.jackson.databind.json.JsonMapper;
 class LabFilesTest {
   private static final Path PAGE = Path.of("lab/durability.html");
   private static final Path PLANS =
-      Path.of("src/main/resources/ninebark/deploy/admin/durability/plans.json");
+      Path.of("durability/src/main/resources/ninebark/deploy/durability/plans.json");
   private static final String WRITE =
       "run './ninebark test LabFilesTest -Dninebark.reference=write', and commit both files."
           + " Then run LabGuideTest, which checks that the answers still draw the right conclusions";

@@ -1,0 +1,129 @@
+package ninebark.deploy.membership;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import ninebark.deploy.sizing.Addition;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.trust.PeerLimits;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * Adds the disks that another member reports, as far as the owner has agreed; see {@link
+ * WaitingDisks}. A key holder needs no consent, because it could write the cluster map itself.
+ *
+ * <p>Threads: safe.
+ */
+public final class DiskConsent {
+  private static final String COMMAND = "'ninebark node accept' with %s";
+
+  private final MapChanges changes;
+  private final PeerLimits.Rate announcements = PeerLimits.announcements();
+
+  /** The disks that wait for consent, as their machine describes them, and their effect. */
+  public record Offer(List<Drive> drives, Addition result) {
+    public String text(boolean isAccepted) {
+      var options = JoinReview.options(JoinReview.losses(result).keySet());
+      return drives.stream()
+              .map(
+                  drive ->
+                      "New:    %s, %s%n".formatted(drive, Amounts.bytes(drive.capacityBytes())))
+              .collect(Collectors.joining())
+          + result.text()
+          + (isAccepted
+              ? "The disks are added.\n"
+              : "Nothing was changed. To add these disks, repeat the command with %s.%n"
+                  .formatted(("--yes " + options).strip()));
+    }
+  }
+
+  public DiskConsent(MapChanges changes) {
+    this.changes = changes;
+  }
+
+  /** Records the consent of an admission to the first disks of its machine. */
+  void grant(Machine machine, Set<JoinReview.Loss> accepted) throws IOException {
+    if (!machine.holdsKeys()) {
+      new WaitingDisks(Optional.of(accepted), List.of()).save(changes.index(), machine);
+    }
+  }
+
+  /** See {@link Admission.Cluster#addDisks}. */
+  Set<DiskId> report(Machine machine, List<DiskLocation> reported) throws IOException {
+    if (machine.holdsKeys()) {
+      return changes.updateDisks(machine, reported);
+    }
+    var row = WaitingDisks.read(changes.index(), machine);
+    var disks = notInMap(reported);
+    if (!disks.equals(row.disks())) {
+      if (!announcements.allows(machine.key())) {
+        throw new IOException("this machine has reported other disks too often");
+      }
+      // The machine's real disks may differ from the drives that it has named in its application.
+      if (row.consent().isPresent()
+          && changes.disksOf(machine).isEmpty()
+          && JoinReview.refusal(changes.preview(machine, disks), row.consent().get(), COMMAND)
+              .isEmpty()) {
+        return add(machine, disks);
+      }
+      new WaitingDisks(Optional.empty(), disks).save(changes.index(), machine);
+    }
+    if (!disks.isEmpty()) {
+      throw new IOException(
+          "they need the owner's consent; run 'ninebark node accept %s' on a gateway"
+              .formatted(machine.name()));
+    }
+    return changes.disksOf(machine);
+  }
+
+  /**
+   * @throws IllegalArgumentException if no disks of the machine wait
+   */
+  public Offer preview(Machine machine) throws IOException {
+    return offer(machine, waiting(machine));
+  }
+
+  /**
+   * @throws IllegalArgumentException with the reason if the disks are not added
+   */
+  public Offer accept(Machine machine, Set<JoinReview.Loss> accepted) throws IOException {
+    var disks = waiting(machine);
+    var offer = offer(machine, disks);
+    var refusal = JoinReview.refusal(offer.result, accepted, COMMAND);
+    if (refusal.isPresent()) {
+      throw new IllegalArgumentException(machine.name() + ": " + refusal.get());
+    }
+    var _ = add(machine, disks);
+    return offer;
+  }
+
+  private Offer offer(Machine machine, List<DiskLocation> disks) throws IOException {
+    return new Offer(
+        disks.stream().map(DiskLocation::drive).toList(), changes.preview(machine, disks));
+  }
+
+  private List<DiskLocation> waiting(Machine machine) throws IOException {
+    var disks = notInMap(WaitingDisks.read(changes.index(), machine).disks());
+    if (disks.isEmpty()) {
+      throw new IllegalArgumentException(
+          "no disk of %s waits for consent. To add a drive, list its folder in 'disks' on that machine, and restart it"
+              .formatted(machine.name()));
+    }
+    return disks;
+  }
+
+  private List<DiskLocation> notInMap(List<DiskLocation> disks) throws IOException {
+    var map = changes.map().refresh();
+    return disks.stream().filter(disk -> map.location(disk.disk()).isEmpty()).toList();
+  }
+
+  private Set<DiskId> add(Machine machine, List<DiskLocation> disks) throws IOException {
+    var inMap = changes.updateDisks(machine, disks);
+    WaitingDisks.NONE.save(changes.index(), machine);
+    return inMap;
+  }
+}

@@ -1,0 +1,75 @@
+package ninebark.deploy.sizing;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.plan.Planning;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.planner.DeviceClasses;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * The result that further drives would have, calculated before they become disks.
+ *
+ * @param movedBytes an estimate of the data that moves to them without being re-encoded
+ * @param shortage present if the stored data would not fit into the new codes
+ */
+public record Addition(ChangePreview preview, long movedBytes, Optional<String> shortage) {
+
+  /** The drives of a request for a forecast. */
+  public record Request(List<Drive> drives) {}
+
+  /** Returns the disks that drives would become on a node. */
+  public static List<DiskLocation> disks(
+      List<Drive> drives, String node, String az, NinebarkConfig config) throws ConfigException {
+    var disks = new ArrayList<DiskLocation>();
+    for (var drive : drives) {
+      long bytes = drive.capacityBytes() / (drive.isMounted() ? 1 : drives.size());
+      long weight = Math.clamp(bytes, 1, config.disk().capacityBytes().orElse(Long.MAX_VALUE));
+      disks.add(
+          new DiskLocation(new DiskId(new UUID(-1, disks.size())), node, node, az, weight)
+              .withDrive(drive));
+    }
+    return DeviceClasses.label(disks, config.planner());
+  }
+
+  /**
+   * @param changed the present map with the further disks
+   */
+  public static Addition of(Planning planning, ClusterMap now, ClusterMap changed)
+      throws IOException, ConfigException {
+    var planner = planning.planner();
+    var stored = planning.stored();
+    var next = planner.withoutConsent(now, changed, planner.plan(now, changed), stored);
+    var preview = ChangePreview.of(planning, now, next, stored);
+    var weights =
+        next.remainingDisks().stream()
+            .collect(
+                Collectors.partitioningBy(
+                    disk -> now.location(disk.disk()).isEmpty(),
+                    Collectors.summingDouble(disk -> (double) disk.weight())));
+    double newShare = weights.get(true) / (weights.get(true) + weights.get(false));
+    long keptBytes = stored.in(now.groups().stream()) - preview.reencodedBytes();
+    // Drives that add space are welcome, however full the store is.
+    return new Addition(
+        preview,
+        (long) (newShare * (double) keptBytes),
+        preview.lostSpace().flatMap(_ -> planner.shape(next).shortage(stored)));
+  }
+
+  public String text() {
+    return preview.text()
+        + (movedBytes > 0
+            ? "About %s of data will move to the new drives.%n".formatted(Amounts.bytes(movedBytes))
+            : "")
+        + shortage.map("This cannot finish: %s.%n"::formatted).orElse("");
+  }
+}
