@@ -37,7 +37,7 @@ final class CountingHardDisk implements ShardDisk {
   private static final double SEEK_SECONDS = 0.008;
 
   /** A seek for the data and two rotations for the journal of the file system. */
-  private static final double SYNC_SECONDS = 0.02;
+  private static final double FSYNC_SECONDS = 0.02;
 
   private static final int NEAR_BYTES = 256 << 10;
   private static final int HEADER_BYTES = 512;
@@ -170,7 +170,7 @@ final class CountingHardDisk implements ShardDisk {
       seconds += (HEADER_BYTES + shard.label().shardBytes()) / BYTES_PER_SECOND;
       queued.accept(DONE);
     }
-    seconds += SYNC_SECONDS;
+    seconds += FSYNC_SECONDS;
     head = end;
   }
 

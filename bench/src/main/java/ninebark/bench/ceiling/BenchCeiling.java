@@ -73,7 +73,7 @@ public abstract class BenchCeiling implements Callable<Integer> {
 
   @Command(
       name = "disk",
-      description = "Measure sync rate, bandwidth and random reads of a device.")
+      description = "Measure fsync rate, bandwidth and random reads of a device.")
   public static final class Disk extends BenchCeiling {
     @Option(
         names = "--dir",

@@ -40,7 +40,7 @@ final class DiskCeiling {
     try {
       var ceilings = new ArrayList<Ceiling>();
       for (int writers : new int[] {1, 4, 16}) {
-        ceilings.add(syncs(work, writers));
+        ceilings.add(fsyncs(work, writers));
       }
       var file = work.resolve("large");
       ceilings.add(sequentialWrite(file, false));
@@ -53,7 +53,7 @@ final class DiskCeiling {
     }
   }
 
-  private Ceiling syncs(Path work, int writers) throws IOException, InterruptedException {
+  private Ceiling fsyncs(Path work, int writers) throws IOException, InterruptedException {
     var logs = new ArrayList<FileChannel>();
     try {
       for (int i = 0; i < writers; i++) {
@@ -100,15 +100,15 @@ final class DiskCeiling {
     }
   }
 
-  private Ceiling sequentialWrite(Path file, boolean syncEach)
+  private Ceiling sequentialWrite(Path file, boolean fsyncEach)
       throws IOException, InterruptedException {
     return trials.rate(
-        syncEach
-            ? "sequential write, 4 MiB at a time, each synced"
-            : "sequential write of " + (fileBytes >> 20) + " MiB, one sync",
+        fsyncEach
+            ? "sequential write, 4 MiB at a time, each with an fsync"
+            : "sequential write of " + (fileBytes >> 20) + " MiB, one fsync",
         1e6,
         "MB/s",
-        until -> write(file, syncEach, until));
+        until -> write(file, fsyncEach, until));
   }
 
   /**
@@ -117,7 +117,7 @@ final class DiskCeiling {
    */
   private Ceiling newBlocks(Path work) throws IOException, InterruptedException {
     return trials.rate(
-        "sequential write of new blocks, 4 MiB at a time, each synced",
+        "sequential write of new blocks, 4 MiB at a time, each with an fsync",
         1e6,
         "MB/s",
         until -> {
@@ -130,16 +130,16 @@ final class DiskCeiling {
         });
   }
 
-  private long write(Path file, boolean syncEach, long untilNanos) throws IOException {
+  private long write(Path file, boolean fsyncEach, long untilNanos) throws IOException {
     try (var channel =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       long at = 0;
       // With a single fsync the whole file is written, so that the fsync has as much to do as the
       // label says.
-      while (at < fileBytes && (!syncEach || System.nanoTime() - untilNanos < 0)) {
+      while (at < fileBytes && (!fsyncEach || System.nanoTime() - untilNanos < 0)) {
         writeFully(channel, large.clear(), at);
         at += LARGE_BYTES;
-        if (syncEach) {
+        if (fsyncEach) {
           channel.force(false);
         }
       }

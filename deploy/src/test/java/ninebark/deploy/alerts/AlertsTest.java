@@ -53,7 +53,7 @@ class AlertsTest {
       try (var store = TestStore.start(config)) {
         await(TIMEOUT, () -> inboxes.requests.toString().contains("GET /alive"));
         addReceivers(store, inboxes);
-        playThief(store, inboxes);
+        actAsThief(store, inboxes);
         inboxes.mails.clear();
         inboxes.requests.clear();
         inboxes.status = 500;
@@ -149,7 +149,7 @@ class AlertsTest {
         URI.create("http://" + store.admin()), Optional.empty(), () -> TestStore.ROOT);
   }
 
-  private static void playThief(TestStore store, Inboxes inboxes) {
+  private static void actAsThief(TestStore store, Inboxes inboxes) {
     var admin = admin(store);
     var command = "{\"kind\": \"command\", \"command\": [\"true\"]}";
     assertThatThrownBy(() -> admin.send(AlertEndpoints.ADD, Map.of("name", "x"), command, TIMEOUT))

@@ -68,7 +68,7 @@ public final class Sweep {
     new Volume(Path.of(arguments[0]), 100).mountEmpty();
     var sweep = new Sweep(Path.of(arguments[0]), Files.createDirectories(Path.of(arguments[1])));
     var chosen = Stream.of(arguments).skip(2).toList();
-    var missed = chosen.isEmpty() ? sweep.sweep() : missed(sweep.play(chosen));
+    var missed = chosen.isEmpty() ? sweep.sweep() : missed(sweep.runScenarios(chosen));
     missed.forEach(fault -> System.out.println("did not reach its operation: " + fault));
     System.out.printf(
         "%d scenarios in %d s of CPU time: %d failed, %d faults were outlasted,"
@@ -100,7 +100,7 @@ public final class Sweep {
             .filter(none -> none.matches(System.getProperty("ninebark.phases", "") + ".*"))
             .toList();
     var recorded =
-        play(phases).stream()
+        runScenarios(phases).stream()
             .flatMap(one -> one.kinds().stream().map(one.fault()::withKind))
             .filter(Fault::isTried)
             .toList();
@@ -109,8 +109,9 @@ public final class Sweep {
     var scenarios = new ArrayList<>(Plan.scenarios(faults));
     Collections.shuffle(scenarios, random);
     scenarios.sort(Comparator.comparing(Sweep::isOfCluster));
-    var again = missed(play(scenarios)).stream().map(fault -> Plan.elsewhere(fault, recorded));
-    return missed(play(Plan.scenarios(again.toList())));
+    var again =
+        missed(runScenarios(scenarios)).stream().map(fault -> Plan.elsewhere(fault, recorded));
+    return missed(runScenarios(Plan.scenarios(again.toList())));
   }
 
   private static boolean isOfCluster(String scenario) {
@@ -122,11 +123,13 @@ public final class Sweep {
   }
 
   /** Returns the outcomes of the scenarios that have passed. */
-  private List<Scenario.Outcome> play(List<String> scenarios) throws Exception {
+  private List<Scenario.Outcome> runScenarios(List<String> scenarios) throws Exception {
     remaining.addAll(scenarios);
     try (var threads = Executors.newFixedThreadPool(THREADS)) {
       var tasks =
-          scenarios.stream().<Callable<List<Scenario.Outcome>>>map(one -> () -> play(one)).toList();
+          scenarios.stream()
+              .<Callable<List<Scenario.Outcome>>>map(one -> () -> runScenarios(one))
+              .toList();
       var outcomes = new ArrayList<Scenario.Outcome>();
       for (var result : threads.invokeAll(tasks)) {
         outcomes.addAll(result.get());
@@ -135,7 +138,8 @@ public final class Sweep {
     }
   }
 
-  private List<Scenario.Outcome> play(String scenario) throws IOException, InterruptedException {
+  private List<Scenario.Outcome> runScenarios(String scenario)
+      throws IOException, InterruptedException {
     FailingFiles.exemptThread();
     var name = "run-" + scenarioCount.incrementAndGet();
     var file = logs.resolve(name + "-" + ProcessHandle.current().pid() + ".log");

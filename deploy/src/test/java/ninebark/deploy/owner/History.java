@@ -44,7 +44,7 @@ final class History {
   }
 
   /** Returns the number of promises that were tested. */
-  int play() throws Exception {
+  int run() throws Exception {
     changes.buyComputer(script.driveCount());
     rack.start();
     contents.createBucket(rack.gateway());

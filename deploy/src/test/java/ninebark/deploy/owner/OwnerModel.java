@@ -55,7 +55,7 @@ public final class OwnerModel {
     try (var log = new PrintStream(Files.newOutputStream(file), true, StandardCharsets.UTF_8)) {
       Journal.begin(log);
       try {
-        int count = new History(script, rack).play();
+        int count = new History(script, rack).run();
         rack.clear();
         System.out.printf("passed %s with %d promises%n", script, count);
         return true;

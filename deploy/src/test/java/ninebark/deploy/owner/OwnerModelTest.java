@@ -30,7 +30,7 @@ class OwnerModelTest {
   @Test
   @Tag("gate")
   void fixed_histories_keep_all_promises() throws Exception {
-    play(
+    runModel(
         "-XX:TieredStopAtLevel=1",
         List.of(
             Fix.KEPT_HANDOFF_DISKS.script,
@@ -48,7 +48,7 @@ class OwnerModelTest {
   @Test
   @Tag("soak")
   void chosen_histories_keep_all_promises() throws Exception {
-    play(
+    runModel(
         "-XX:+TieredCompilation",
         Optional.ofNullable(System.getProperty("ninebark.history"))
             .map(text -> List.of(text.split(" ", -1)))
@@ -69,11 +69,11 @@ class OwnerModelTest {
     for (var edit : fix.edits) {
       new PlantedBugs(folder).plant(edit.source(), edit.on(), edit.off());
     }
-    assertThatThrownBy(() -> play("-Dninebark.patience=180", List.of(fix.script)))
+    assertThatThrownBy(() -> runModel("-Dninebark.patience=180", List.of(fix.script)))
         .hasMessageContaining(fix.symptom);
   }
 
-  private void play(String option, List<String> scripts) throws Exception {
+  private void runModel(String option, List<String> scripts) throws Exception {
     var command = new ArrayList<>(Mounts.running("true"));
     command.addAll(
         List.of(

@@ -109,7 +109,7 @@ class BadSectorIT {
   void a_server_heals_bad_sectors_in_every_kind_of_file() throws Exception {
     addServer(SETTINGS, fileSystems(3));
     store.start();
-    play(rounds(3, "0:START:START:1 2:COMPACTION:MIDDLE:8 0:SCRUB:END:1"));
+    run(rounds(3, "0:START:START:1 2:COMPACTION:MIDDLE:8 0:SCRUB:END:1"));
   }
 
   @Test
@@ -118,20 +118,20 @@ class BadSectorIT {
     store.add(SETTINGS, IN_MEMORY, IN_MEMORY, IN_MEMORY);
     store.add(SETTINGS, IN_MEMORY, IN_MEMORY, IN_MEMORY);
     store.start();
-    play(rounds(3, "0:START:START:1 0:SCRUB:START:1"));
+    run(rounds(3, "0:START:START:1 0:SCRUB:START:1"));
   }
 
-  private void play(List<Round> rounds) throws Exception {
+  private void run(List<Round> rounds) throws Exception {
     for (var round : rounds) {
       try {
-        play(round);
+        run(round);
       } catch (AssertionError failure) {
         throw new AssertionError("round " + round + ": " + failure.getMessage(), failure);
       }
     }
   }
 
-  private void play(Round round) throws Exception {
+  private void run(Round round) throws Exception {
     var machine = store.first();
     var drive = machine.drives.get(round.drive);
     store.upload();

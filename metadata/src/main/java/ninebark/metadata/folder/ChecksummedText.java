@@ -41,9 +41,9 @@ public final class ChecksummedText {
     var file = PinnedFolder.locate(named);
     var temporary = file.resolveSibling(file.getFileName() + ".new");
     Files.writeString(temporary, lines + "crc32c " + BlockChecksums.hexCrc(lines) + "\n");
-    Folders.sync(temporary);
+    Folders.fsync(temporary);
     Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-    Folders.sync(file.toAbsolutePath().getParent());
+    Folders.fsync(file.toAbsolutePath().getParent());
   }
 
   /** Reads the file from the drive, and replaces it by these lines if it is damaged. */

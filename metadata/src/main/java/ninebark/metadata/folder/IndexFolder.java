@@ -181,7 +181,7 @@ public final class IndexFolder implements AutoCloseable {
 
   private static void write(Path file, String replica, UUID group) throws IOException {
     ChecksummedText.write(file, identityLines(replica, group));
-    Folders.sync(file.toAbsolutePath().getParent().getParent());
+    Folders.fsync(file.toAbsolutePath().getParent().getParent());
   }
 
   private static String identityLines(String replica, UUID group) {

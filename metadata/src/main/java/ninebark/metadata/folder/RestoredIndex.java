@@ -32,17 +32,17 @@ public final class RestoredIndex {
       Files.move(rows, folder.rows());
       try (var files = Files.newDirectoryStream(folder.rows())) {
         for (var file : files) {
-          Folders.sync(file);
+          Folders.fsync(file);
         }
       }
-      Folders.sync(folder.rows());
+      Folders.fsync(folder.rows());
       try (var store = RocksRowStore.open(folder.rows(), memory)) {
         // The new log begins where the old one ended. Its terms begin at zero.
         var position = new AppliedPosition(0, Math.max(0, store.applied().index()));
         store.resetPosition(position);
         folder.installedPosition(position);
       }
-      Folders.sync(path);
+      Folders.fsync(path);
     }
   }
 }

@@ -423,8 +423,8 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   /** Gives the mirrors of a closed replica to a new replica that continues from the same rows. */
   public static void passOn(Path home, Path successor) throws IOException {
     if (Files.exists(SetFiles.ofReplica(home))) {
-      Folders.sync(Files.copy(SetFiles.ofReplica(home), SetFiles.ofReplica(successor)));
-      Folders.sync(successor);
+      Folders.fsync(Files.copy(SetFiles.ofReplica(home), SetFiles.ofReplica(successor)));
+      Folders.fsync(successor);
     }
   }
 
@@ -514,7 +514,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
         set().write(SetFiles.ofReplica(work().resolve("index")));
         Folders.delete(home);
         Files.move(work().resolve("index"), home, StandardCopyOption.ATOMIC_MOVE);
-        Folders.sync(home.toAbsolutePath().getParent());
+        Folders.fsync(home.toAbsolutePath().getParent());
         Folders.delete(work());
         source = Optional.of(disk.disk());
         LOG.warn(

@@ -57,7 +57,7 @@ final class Mirror implements AutoCloseable {
   /** Entries that wait for a slow device; more than the largest one. */
   private static final long MAX_QUEUED_BYTES = 16L << 20;
 
-  private static final Duration SHARED_SYNC_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration SHARED_FSYNC_INTERVAL = Duration.ofSeconds(1);
   private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration RETRY_INTERVAL = Duration.ofMinutes(1);
@@ -80,7 +80,7 @@ final class Mirror implements AutoCloseable {
   private final boolean sharesDevice;
 
   /** See {@link MirrorLog}. */
-  private final Duration syncInterval;
+  private final Duration fsyncInterval;
 
   private final ArrayDeque<MirrorLog.Entry> queue = new ArrayDeque<>();
   private long queuedBytes;
@@ -103,7 +103,7 @@ final class Mirror implements AutoCloseable {
   private final AtomicLong coveredBytes = new AtomicLong();
 
   /** Time until the last entries must be fsynced, if they are not. Threads: the writer. */
-  private Optional<Duration> untilSync = Optional.empty();
+  private Optional<Duration> untilFsync = Optional.empty();
 
   /** Index of the last entry that was written, and fsynced unless there is an fsync interval. */
   private volatile long written;
@@ -128,7 +128,7 @@ final class Mirror implements AutoCloseable {
     this.folder = folder;
     diskFolder = folder.getParent();
     this.sharesDevice = sharesDevice;
-    syncInterval = sharesDevice ? SHARED_SYNC_INTERVAL : Duration.ZERO;
+    fsyncInterval = sharesDevice ? SHARED_FSYNC_INTERVAL : Duration.ZERO;
     written = last;
     writer = Thread.ofPlatform().daemon().name("index-mirror-" + disk).start(() -> run(isNew));
   }
@@ -176,7 +176,7 @@ final class Mirror implements AutoCloseable {
     }
     logBytes = bytes;
     synchronized (writing) {
-      log = Optional.of(MirrorLog.create(folder, syncInterval));
+      log = Optional.of(MirrorLog.create(folder, fsyncInterval));
     }
     var base = base(folder);
     if (base.isPresent()) {
@@ -203,12 +203,12 @@ final class Mirror implements AutoCloseable {
     synchronized (writing) {
       var current = log.orElseThrow();
       if (entries.isEmpty()) {
-        current.syncIfDue();
+        current.fsyncIfDue();
       } else {
         logBytes += current.append(entries);
         written = entries.getLast().index();
       }
-      untilSync = current.untilSync();
+      untilFsync = current.untilFsync();
     }
   }
 
@@ -217,10 +217,10 @@ final class Mirror implements AutoCloseable {
     long start = System.nanoTime();
     while (queue.isEmpty() && !closed && failure.isEmpty()) {
       try {
-        if (untilSync.isEmpty()) {
+        if (untilFsync.isEmpty()) {
           wait();
         } else {
-          var left = untilSync.get().minusNanos(System.nanoTime() - start);
+          var left = untilFsync.get().minusNanos(System.nanoTime() - start);
           if (!left.isPositive()) {
             return Optional.of(List.of());
           }
@@ -362,7 +362,7 @@ final class Mirror implements AutoCloseable {
       oldLog = MirrorLog.files(folder);
       // No thread would close a file that is created after the writer has ended.
       var previous = log.orElseThrow(() -> new IOException("the index mirror was closed"));
-      log = Optional.of(MirrorLog.create(folder, syncInterval));
+      log = Optional.of(MirrorLog.create(folder, fsyncInterval));
       previous.close();
       oldBytes = logBytes;
     }
@@ -383,7 +383,7 @@ final class Mirror implements AutoCloseable {
       // folder.
       requireOpen();
       Files.move(incomplete, base, StandardCopyOption.ATOMIC_MOVE);
-      Folders.sync(folder);
+      Folders.fsync(folder);
       useBase(base);
       for (var other : bases(folder)) {
         if (!other.equals(base)) {
@@ -505,7 +505,7 @@ final class Mirror implements AutoCloseable {
         }
       }
     }
-    Folders.sync(into);
+    Folders.fsync(into);
   }
 
   private static boolean isSameTable(Path file, Path earlier) throws IOException {

@@ -81,18 +81,18 @@ final class MirrorLog implements AutoCloseable {
    * Entries are fsynced no later than this after they were written; zero means an fsync for each
    * entry.
    */
-  private final Duration syncInterval;
+  private final Duration fsyncInterval;
 
   /** Time of the first write that is not fsynced yet. */
-  private OptionalLong unsyncedSince = OptionalLong.empty();
+  private OptionalLong dirtySince = OptionalLong.empty();
 
-  private MirrorLog(FileChannel file, Duration syncInterval) {
+  private MirrorLog(FileChannel file, Duration fsyncInterval) {
     this.file = file;
-    this.syncInterval = syncInterval;
+    this.fsyncInterval = fsyncInterval;
   }
 
   /** Creates the next file. */
-  static MirrorLog create(Path folder, Duration syncInterval) throws IOException {
+  static MirrorLog create(Path folder, Duration fsyncInterval) throws IOException {
     var files = files(folder);
     long number = files.isEmpty() ? 1 : number(files.getLast()) + 1;
     var file =
@@ -103,8 +103,8 @@ final class MirrorLog implements AutoCloseable {
     try {
       write(file, ByteBuffer.allocate(HEAD_BYTES).putInt(MAGIC).put((byte) VERSION).flip());
       file.force(true);
-      Folders.sync(folder);
-      return new MirrorLog(file, syncInterval);
+      Folders.fsync(folder);
+      return new MirrorLog(file, fsyncInterval);
     } catch (IOException | RuntimeException failure) {
       file.close();
       throw failure;
@@ -137,32 +137,32 @@ final class MirrorLog implements AutoCloseable {
       bytes.putInt(entry.content.remaining()).putLong(entry.index).put(entry.content.duplicate());
       bytes.putInt(BlockChecksums.crc(bytes.duplicate().flip().position(start)));
     }
-    if (syncInterval.isZero() && file.position() + size > allocated) {
+    if (fsyncInterval.isZero() && file.position() + size > allocated) {
       // A crash leaves the zeros behind, so a server that crashes again and again must write few.
       allocated =
           file.position() + size + Math.clamp(file.position(), MIN_AHEAD_BYTES, MAX_AHEAD_BYTES);
       writeZeros(file.position(), allocated);
     }
     write(file, bytes.flip());
-    if (unsyncedSince.isEmpty()) {
-      unsyncedSince = OptionalLong.of(System.nanoTime());
+    if (dirtySince.isEmpty()) {
+      dirtySince = OptionalLong.of(System.nanoTime());
     }
-    syncIfDue();
+    fsyncIfDue();
     return size;
   }
 
   /** Returns the time until entries must be fsynced; empty if all are. */
-  Optional<Duration> untilSync() {
-    return unsyncedSince.isEmpty()
+  Optional<Duration> untilFsync() {
+    return dirtySince.isEmpty()
         ? Optional.empty()
-        : Optional.of(syncInterval.minusNanos(System.nanoTime() - unsyncedSince.getAsLong()));
+        : Optional.of(fsyncInterval.minusNanos(System.nanoTime() - dirtySince.getAsLong()));
   }
 
   /** Fsyncs the entries if the oldest one has waited for the interval. */
-  void syncIfDue() throws IOException {
-    if (untilSync().filter(left -> !left.isPositive()).isPresent()) {
+  void fsyncIfDue() throws IOException {
+    if (untilFsync().filter(left -> !left.isPositive()).isPresent()) {
       file.force(false);
-      unsyncedSince = OptionalLong.empty();
+      dirtySince = OptionalLong.empty();
     }
   }
 

@@ -80,7 +80,7 @@ final class Appends {
    */
   private CompletableFuture<AppendEntriesReplyProto> repeat(
       AppendEntriesRequestProto request, TermIndex last) throws IOException {
-    requireSynced(replica, last.getIndex());
+    requireFsynced(replica, last.getIndex());
     return pass(request.toBuilder().clearEntries().setPreviousLog(last.toProto()).build())
         .thenApply(
             reply -> {
@@ -93,9 +93,9 @@ final class Appends {
   }
 
   /** Fails while a former leader is still writing its own entries. */
-  static void requireSynced(RaftServer.Division replica, long index) throws IOException {
+  static void requireFsynced(RaftServer.Division replica, long index) throws IOException {
     if (replica.getRaftLog().getFlushIndex() < index) {
-      throw CorrectedReplica.refusal(replica, "has not synced entry " + index + " yet");
+      throw CorrectedReplica.refusal(replica, "has not fsynced entry " + index + " yet");
     }
   }
 

@@ -187,9 +187,9 @@ public final class HardState {
     PinnedFolder.createDirectories(ratisFile.getParent());
     var temporary = ratisFile.resolveSibling("raft-meta.new");
     Files.writeString(temporary, "term=" + saved.term + "\nvotedFor=" + saved.vote + "\n");
-    Folders.sync(temporary);
+    Folders.fsync(temporary);
     Files.move(temporary, ratisFile, StandardCopyOption.ATOMIC_MOVE);
-    Folders.sync(ratisFile.getParent());
+    Folders.fsync(ratisFile.getParent());
   }
 
   private Saved ratisFile() throws IOException {

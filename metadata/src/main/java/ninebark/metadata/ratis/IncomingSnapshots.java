@@ -86,7 +86,7 @@ public final class IncomingSnapshots {
     nextChunk = 0;
     var reply = replica.getRaftServer().installSnapshot(filesOf(request));
     if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
-      syncFiles(chunk);
+      fsyncFiles(chunk);
       if (chunk.getDone()) {
         install(replica, request);
         Folders.delete(folder);
@@ -113,11 +113,11 @@ public final class IncomingSnapshots {
   }
 
   /** Fsyncs each file when it is complete, because the leader would not wait for all at once. */
-  private void syncFiles(SnapshotChunkProto chunk) throws IOException {
+  private void fsyncFiles(SnapshotChunkProto chunk) throws IOException {
     for (var file : chunk.getFileChunksList()) {
       if (file.getDone()) {
         var name = Path.of(file.getFilename());
-        Folders.sync(
+        Folders.fsync(
             received().resolve(name.subpath(name.getNameCount() - 2, name.getNameCount())));
       }
     }
@@ -128,7 +128,7 @@ public final class IncomingSnapshots {
     var position = TermIndex.valueOf(last.getSnapshotChunk().getTermIndex());
     var log = replica.getRaftLog();
     // Ratis discards the writes that are still queued.
-    Appends.requireSynced(replica, log.getNextIndex() - 1);
+    Appends.requireFsynced(replica, log.getNextIndex() - 1);
     if (log.contains(position)) {
       // The log has all that the snapshot has. Ratis could not append to it after an installation.
       return;

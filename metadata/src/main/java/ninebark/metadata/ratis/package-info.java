@@ -3,7 +3,7 @@
  * group. Each correction is explained in metadata/CONSENSUS.md. The package knows nothing of
  * commands, rows or partitions.
  *
- * <p>Ratis is not forked. Instead, {@code SyncedGrpc} wraps its transport, so that each request
+ * <p>Ratis is not forked. Instead, {@code FsyncedGrpc} wraps its transport, so that each request
  * from another replica passes through a {@link ninebark.metadata.ratis.CorrectedReplica}, which is
  * the place to start. That class hands the requests to Ratis one at a time, by way of {@code
  * Votes}, {@code Appends} and {@code IncomingSnapshots}. {@code HardState} makes the term and the

@@ -163,7 +163,7 @@ public record IndexRecovery(
     var built = build();
     Folders.delete(index);
     Files.move(built.index, index, StandardCopyOption.ATOMIC_MOVE);
-    Folders.sync(index.toAbsolutePath().getParent());
+    Folders.fsync(index.toAbsolutePath().getParent());
     Folders.delete(work);
     return built.result;
   }
@@ -277,7 +277,7 @@ public record IndexRecovery(
         // The replay cannot be repeated, so a recovery that stops in it restores the snapshot
         // again.
         scratch.delete(START, Scratch.ONLY);
-        scratch.sync();
+        scratch.fsync();
         var replay = replay(index, map, restored, relocation, rule);
         return new RecoveryResult(
             restored.oldest(),
@@ -314,7 +314,7 @@ public record IndexRecovery(
           var start = new Start(restored, newestKnownMillis);
           StripeRelocation.forgetWalk(scratch);
           scratch.put(START, Scratch.ONLY, start);
-          scratch.sync();
+          scratch.fsync();
           return start;
         }
       }

@@ -106,7 +106,7 @@ final class Scratch implements AutoCloseable {
   }
 
   /** Commits, and returns when that is durable. */
-  void sync() throws IOException {
+  void fsync() throws IOException {
     commit();
     store.flush();
   }

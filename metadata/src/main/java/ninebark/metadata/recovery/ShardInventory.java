@@ -339,7 +339,7 @@ final class ShardInventory {
       long done = count += page.size();
       progress.sometimes(() -> "read the tables of " + done + " packs so far");
     }
-    scratch.sync();
+    scratch.fsync();
   }
 
   private List<Stripe> blobs(Stripes store, Stripe pack) {

@@ -41,7 +41,7 @@ final class RocksCheckpoint {
 
         copyFiles(draft);
         Files.move(draft, folder, StandardCopyOption.ATOMIC_MOVE);
-        Folders.sync(folder.toAbsolutePath().getParent());
+        Folders.fsync(folder.toAbsolutePath().getParent());
       } finally {
         Folders.delete(draft);
       }
@@ -81,7 +81,7 @@ final class RocksCheckpoint {
           copyFile(name, into, Long.MAX_VALUE);
         }
       }
-      Folders.sync(into);
+      Folders.fsync(into);
     } finally {
       db.enableFileDeletions();
     }

@@ -246,7 +246,7 @@ class PlainRatisTest {
   }
 
   @Test
-  void a_resent_entry_is_acknowledged_before_its_sync() throws IOException {
+  void a_resent_entry_is_acknowledged_before_its_fsync() throws IOException {
     start("abc");
     rows.isDriveHeld = true;
     var first = server.appendEntriesAsync(entries(1, entry(1, 0, "abc")).build());
@@ -257,7 +257,7 @@ class PlainRatisTest {
   }
 
   @Test
-  void a_replacing_entry_is_committed_before_its_sync() throws IOException {
+  void a_replacing_entry_is_committed_before_its_fsync() throws IOException {
     start("abc");
     append(entries(1, entry(1, 0, "abc")));
     rows.isDriveHeld = true;
@@ -489,7 +489,7 @@ class PlainRatisTest {
   }
 
   @Test
-  void a_restart_and_a_vote_sync_neither_the_log_nor_the_folder(@TempDir Path temporary)
+  void a_restart_and_a_vote_fsync_neither_the_log_nor_the_folder(@TempDir Path temporary)
       throws Exception {
     start("abc");
     append(entries(1, entry(1, 0, "abc")));
@@ -557,8 +557,8 @@ class PlainRatisTest {
     try (var follower = new AgreeingPeer()) {
       follower.losesReply = true;
       // No request arrives, so no replica needs its fitness.
-      SyncedGrpc.setGroups(parameters, new HostedGroups(null));
-      lead(follower, new SyncedGrpc());
+      FsyncedGrpc.setGroups(parameters, new HostedGroups(null));
+      lead(follower, new FsyncedGrpc());
       await("its first commit", () -> replica.getInfo().isLeaderReady());
     }
   }
@@ -579,8 +579,8 @@ class PlainRatisTest {
   @Test
   void the_corrected_transport_repeats_the_snapshot_instead() throws Exception {
     try (var follower = followerBehindSnapshot(0)) {
-      SyncedGrpc.setGroups(parameters, new HostedGroups(null));
-      lead(follower, new SyncedGrpc());
+      FsyncedGrpc.setGroups(parameters, new HostedGroups(null));
+      lead(follower, new FsyncedGrpc());
       await("a third transfer", () -> follower.snapshotTransfers.get() >= 3);
     }
   }

@@ -77,7 +77,7 @@ public final class BadSectors {
   /** Fails unless the drive of a folder works. */
   public static void probe(Path folder) throws IOException {
     // A file system that has shut down hides the file by which a probe recognizes its folder.
-    Folders.sync(folder);
+    Folders.fsync(folder);
     StalledDevices.probe(folder);
   }
 

@@ -8,7 +8,7 @@ import java.util.List;
  * The files of one disk. Names are relative, with {@code /} between folder and file.
  *
  * <p>Nothing is durable before it is fsynced: {@link DiskFile#force} fsyncs a file's content,
- * {@link #syncFolder} its name.
+ * {@link #fsyncFolder} its name.
  *
  * <p>Threads: safe for any number.
  */
@@ -46,7 +46,7 @@ public interface DiskFiles {
   void rename(String from, String to) throws IOException;
 
   /** Fsyncs the names in a folder; {@code ""} is the disk's own folder. */
-  void syncFolder(String folder) throws IOException;
+  void fsyncFolder(String folder) throws IOException;
 
   /**
    * Locks the disk for this instance until the result is closed. Fails if another holds the lock.

@@ -90,11 +90,11 @@ public final class Folders {
       channel.force(true);
     }
     Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
-    sync(file.toAbsolutePath().getParent());
+    fsync(file.toAbsolutePath().getParent());
   }
 
   /** Makes the names in a folder durable. */
-  public static void sync(Path folder) throws IOException {
+  public static void fsync(Path folder) throws IOException {
     try (var channel = FileChannel.open(folder, StandardOpenOption.READ)) {
       channel.force(true);
     }

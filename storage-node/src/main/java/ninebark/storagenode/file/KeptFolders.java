@@ -48,7 +48,7 @@ public final class KeptFolders {
     var kept = parent.resolve(kind.prefix + UUID.randomUUID().toString().substring(0, 8));
     Files.move(
         PinnedFolder.locate(folder), PinnedFolder.locate(kept), StandardCopyOption.ATOMIC_MOVE);
-    Folders.sync(parent);
+    Folders.fsync(parent);
     return kept;
   }
 

@@ -29,7 +29,7 @@ public final class LocalDigits {
         var name = entry.getFileName().toString();
         if (!toAscii(name).equals(name) && Files.notExists(folder.resolve(toAscii(name)))) {
           Files.move(entry, folder.resolve(toAscii(name)));
-          Folders.sync(folder);
+          Folders.fsync(folder);
         }
       }
     }

@@ -136,7 +136,7 @@ public final class RealDiskFiles implements DiskFiles {
   }
 
   @Override
-  public void syncFolder(String folder) throws IOException {
+  public void fsyncFolder(String folder) throws IOException {
     // On Linux a folder opened for reading can be fsynced.
     try (var channel = FileChannel.open(root.resolve(folder), StandardOpenOption.READ)) {
       channel.force(true);

@@ -243,7 +243,7 @@ final class ContainerLog {
   }
 
   /** Fsyncs a container. On another thread, this could swallow the error of a commit's fsync. */
-  void sync(int number) throws IOException {
+  void fsync(int number) throws IOException {
     fill(number, List.of());
   }
 
@@ -314,7 +314,7 @@ final class ContainerLog {
       for (var name : misnamed) {
         files.rename(name, LocalDigits.toAscii(name));
       }
-      files.syncFolder(ContainerFormat.FOLDER);
+      files.fsyncFolder(ContainerFormat.FOLDER);
       throw new ShardIndex.DamagedException(
           new IOException("containers were named with other digits, and have been renamed"));
     }
@@ -403,7 +403,7 @@ final class ContainerLog {
         file.write(List.of(header), 0);
       }
       file.force();
-      files.syncFolder(ContainerFormat.FOLDER);
+      files.fsyncFolder(ContainerFormat.FOLDER);
     }
     containers.attach(number, file);
     if (staysOpen) {
@@ -692,13 +692,13 @@ final class ContainerLog {
       long written = System.nanoTime();
       completions.forEach(completion -> completion.release(written));
       try {
-        metrics.sync.recordCallable(
+        metrics.fsync.recordCallable(
             () -> {
               target.file.force();
               return true;
             });
       } catch (Exception failure) {
-        var cause = new IOException(files.description() + ": sync failed", failure);
+        var cause = new IOException(files.description() + ": fsync failed", failure);
         seal(cause);
         fail(cause);
         return;
@@ -799,13 +799,13 @@ final class ContainerLog {
 
   private void seal(IOException failure) {
     files.reserve().note(failure);
-    metrics.failedSyncs.increment();
+    metrics.failedFsyncs.increment();
     fault = Optional.of(DeviceMonitor.fault(failure));
     if (IoError.of(failure) == IoError.DEVICE) {
       device.errors().noteFailure(ErrorHistory.Kind.WRITE);
     }
     LOG.error(
-        "{}: write or sync failed; container {} is sealed and the disk is suspect",
+        "{}: write or fsync failed; container {} is sealed and the disk is suspect",
         files.description(),
         open.map(container -> container.number).orElse(0),
         failure);
@@ -845,7 +845,7 @@ final class ContainerLog {
       try {
         file.write(List.of(ContainerFormat.encode(identity.cluster(), identity.disk(), number)), 0);
         file.force();
-        files.syncFolder(ContainerFormat.FOLDER);
+        files.fsyncFolder(ContainerFormat.FOLDER);
       } catch (IOException failure) {
         // During a shortage, each attempt would otherwise keep an inode and a descriptor.
         file.finishWriting();
@@ -1004,7 +1004,7 @@ final class ContainerLog {
     flushIndexUpTo(new LogPosition(number, row.endOffset()));
     containers.detach(number);
     files.delete(ContainerFormat.fileName(number));
-    files.syncFolder(ContainerFormat.FOLDER);
+    files.fsyncFolder(ContainerFormat.FOLDER);
     containers.remove(number);
     metrics.reclaimedBytes.increment((double) (row.endOffset() - row.holes().punchedBytes()));
     // Pack compaction also writes to full disks, and would take the space before waiting uploads.

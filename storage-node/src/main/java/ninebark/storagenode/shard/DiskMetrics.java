@@ -9,11 +9,11 @@ import io.micrometer.core.instrument.Timer;
 final class DiskMetrics {
   final Counter writtenBytes;
   final Counter readBytes;
-  final Timer sync;
+  final Timer fsync;
   final DistributionSummary commitRecords;
   final Counter damaged;
   final Counter tornBytes;
-  final Counter failedSyncs;
+  final Counter failedFsyncs;
   final Counter reclaimedBytes;
   final Counter copiedBytes;
 
@@ -25,19 +25,19 @@ final class DiskMetrics {
     tags = new String[] {"disk", identity.disk().toString(), "az", identity.az()};
     writtenBytes = counter("ninebark.disk.written.bytes", "Bytes written");
     readBytes = counter("ninebark.disk.read.bytes", "Bytes read and verified");
-    sync =
+    fsync =
         Timer.builder("ninebark.disk.sync")
-            .description("Duration of a sync")
+            .description("Duration of an fsync")
             .tags(tags)
             .register(registry);
     commitRecords =
         DistributionSummary.builder("ninebark.disk.commit.records")
-            .description("Shards that share one sync")
+            .description("Shards that share one fsync")
             .tags(tags)
             .register(registry);
     damaged = counter("ninebark.disk.damaged", "Damaged shards and gaps found");
     tornBytes = counter("ninebark.disk.torn.bytes", "Unacknowledged bytes removed after a crash");
-    failedSyncs = counter("ninebark.disk.failed.syncs", "Failed syncs and writes");
+    failedFsyncs = counter("ninebark.disk.failed.syncs", "Failed fsyncs and writes");
     reclaimedBytes = counter("ninebark.disk.reclaimed.bytes", "Bytes returned to the file system");
     copiedBytes =
         counter(

@@ -147,7 +147,7 @@ final class ErrorCounter {
       }
       if (isEmpty) {
         Files.deleteIfExists(PinnedFolder.locate(file.get()));
-        Folders.sync(file.get().getParent());
+        Folders.fsync(file.get().getParent());
       } else {
         Folders.write(file.get(), Base64.getEncoder().encodeToString(CODEC.encode(now)) + "\n");
       }

@@ -59,7 +59,7 @@ final class IdentityFormat {
       file.force();
     }
     files.rename(unfinished, name);
-    files.syncFolder(folder);
+    files.fsyncFolder(folder);
   }
 
   /**

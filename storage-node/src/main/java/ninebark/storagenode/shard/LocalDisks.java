@@ -180,7 +180,7 @@ public final class LocalDisks implements Disks {
 
     void forgetRelease(DiskId disk) throws IOException {
       if (Files.deleteIfExists(PinnedFolder.locate(releaseFile(disk)))) {
-        syncFolder(dataFolder.resolve(FOLDER));
+        fsyncFolder(dataFolder.resolve(FOLDER));
       }
     }
 
@@ -209,7 +209,7 @@ public final class LocalDisks implements Disks {
       var wanted =
           new DiskIdentity(cluster, location.disk(), location.node(), location.az(), incarnation);
       var identity = ShardStore.initialize(new RealDiskFiles(folder), wanted);
-      syncFolder(folder);
+      fsyncFolder(folder);
       return Optional.of(open(new Found(folder, identity), ReplayProgress.UNTIL_DONE));
     }
 
@@ -319,10 +319,10 @@ public final class LocalDisks implements Disks {
         var folder = dataFolder.resolve(FOLDER).resolve(azLayout.az).resolve("disk-" + number);
         locations.add(make(folder, cluster, azLayout, config, count, newIds));
       }
-      syncFolder(dataFolder.resolve(FOLDER).resolve(azLayout.az));
+      fsyncFolder(dataFolder.resolve(FOLDER).resolve(azLayout.az));
     }
-    syncFolder(dataFolder.resolve(FOLDER));
-    syncFolder(dataFolder);
+    fsyncFolder(dataFolder.resolve(FOLDER));
+    fsyncFolder(dataFolder);
     return locations;
   }
 
@@ -364,11 +364,11 @@ public final class LocalDisks implements Disks {
         joining.add(make(newDiskFolder(az, number), cluster, azLayout, config, count, newIds));
       }
       if (!joining.isEmpty() && Files.isDirectory(az)) {
-        syncFolder(az);
+        fsyncFolder(az);
       }
     }
     if (!joining.isEmpty()) {
-      syncFolder(dataFolder.resolve(FOLDER));
+      fsyncFolder(dataFolder.resolve(FOLDER));
     }
     return joining;
   }
@@ -779,7 +779,7 @@ public final class LocalDisks implements Disks {
                   cluster, location.disk(), location.node(), location.az(), UUID.randomUUID());
           var identity = ShardStore.initialize(files, wanted);
           Files.delete(folder.resolve(ADOPT_FILE));
-          syncFolder(folder);
+          fsyncFolder(folder);
           folders.put(location.disk(), new Found(folder, identity));
           LOG.warn("{}: the offered folder is now disk {}", folder, location.disk());
           break;
@@ -851,8 +851,8 @@ public final class LocalDisks implements Disks {
     }
   }
 
-  private static void syncFolder(Path folder) throws IOException {
-    new RealDiskFiles(folder).syncFolder("");
+  private static void fsyncFolder(Path folder) throws IOException {
+    new RealDiskFiles(folder).fsyncFolder("");
   }
 
   private Optional<ShardStore> store(DiskId id) {

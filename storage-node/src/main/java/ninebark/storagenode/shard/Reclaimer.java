@@ -50,7 +50,7 @@ final class Reclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
 
   /** Uploads wait while fillers are written, and each may cost a seek. */
-  private static final int FILLERS_PER_SYNC = 32;
+  private static final int FILLERS_PER_FSYNC = 32;
 
   private static final long MAX_RETRY_SECONDS = 3600;
 
@@ -287,8 +287,8 @@ final class Reclaimer {
 
   /** Fsyncs even without any run, because a killed process may have left unsynced fillers. */
   private void fill(int number, List<Gap> runs) throws IOException {
-    for (int from = 0; from == 0 || from < runs.size(); from += FILLERS_PER_SYNC) {
-      var some = runs.subList(from, Math.min(runs.size(), from + FILLERS_PER_SYNC));
+    for (int from = 0; from == 0 || from < runs.size(); from += FILLERS_PER_FSYNC) {
+      var some = runs.subList(from, Math.min(runs.size(), from + FILLERS_PER_FSYNC));
       writer.run(() -> log.fill(number, some));
     }
   }
@@ -319,7 +319,7 @@ final class Reclaimer {
     lastSteps.put(
         number,
         () -> {
-          log.sync(number);
+          log.fsync(number);
           boolean isUnchanged = containers.endOffset(number) == row.endOffset();
           // A start reads all rows, so those of old containers must not keep their tombstones.
           containers.record(number, holes, isUnchanged && !keepsTombstones);

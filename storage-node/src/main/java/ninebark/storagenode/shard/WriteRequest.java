@@ -120,7 +120,7 @@ sealed interface WriteRequest {
       try {
         durable.get(deadline.left().toNanos(), TimeUnit.NANOSECONDS);
       } catch (TimeoutException _) {
-        throw new DiskTimeoutException("timeout: the disk did not sync in time");
+        throw new DiskTimeoutException("timeout: the disk did not fsync in time");
       } catch (ExecutionException failure) {
         throw forThisThread(failure.getCause());
       }

@@ -92,7 +92,7 @@ public final class CountedFiles implements DiskFiles {
   }
 
   @Override
-  public void syncFolder(String folder) {}
+  public void fsyncFolder(String folder) {}
 
   @Override
   public Closeable lock(String name) {

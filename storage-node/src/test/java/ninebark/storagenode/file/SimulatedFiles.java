@@ -94,12 +94,12 @@ public final class SimulatedFiles implements DiskFiles {
   private int operations;
 
   private int crashAt = Integer.MAX_VALUE;
-  private int failingSyncs;
+  private int failingFsyncs;
   private int failingWrites;
   private int failingPunches;
   private boolean punchesHoles = true;
   private long spaceBytes = Long.MAX_VALUE / 4;
-  private int syncs;
+  private int fsyncs;
   private int openCount;
   private boolean isGone;
   private boolean isFailing;
@@ -131,16 +131,16 @@ public final class SimulatedFiles implements DiskFiles {
     return openCount;
   }
 
-  public synchronized int syncs() {
-    return syncs;
+  public synchronized int fsyncs() {
+    return fsyncs;
   }
 
   public synchronized boolean isDead() {
     return dead;
   }
 
-  public synchronized void failSyncs(int count) {
-    failingSyncs = count;
+  public synchronized void failFsyncs(int count) {
+    failingFsyncs = count;
   }
 
   public synchronized void failWrites(int count) {
@@ -429,7 +429,7 @@ public final class SimulatedFiles implements DiskFiles {
   }
 
   @Override
-  public synchronized void syncFolder(String folder) throws IOException {
+  public synchronized void fsyncFolder(String folder) throws IOException {
     countChange();
     var prefix = folder.isEmpty() ? "" : folder + "/";
     durableNames.keySet().removeIf(name -> inFolder(name, prefix) && !names.containsKey(name));
@@ -586,9 +586,9 @@ public final class SimulatedFiles implements DiskFiles {
       synchronized (SimulatedFiles.this) {
         open();
         countChange();
-        syncs++;
-        if (failingSyncs > 0) {
-          failingSyncs--;
+        fsyncs++;
+        if (failingFsyncs > 0) {
+          failingFsyncs--;
           inode.unsynced.clear();
           throw new IOException("Input/output error");
         }

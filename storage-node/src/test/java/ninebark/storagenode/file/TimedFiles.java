@@ -81,9 +81,9 @@ public final class TimedFiles implements DiskFiles {
   }
 
   @Override
-  public void syncFolder(String folder) throws IOException {
+  public void fsyncFolder(String folder) throws IOException {
     device.access();
-    files.syncFolder(folder);
+    files.fsyncFolder(folder);
   }
 
   @Override

@@ -49,8 +49,8 @@ class BadSectorTest {
     for (int container : sample.store.containers()) {
       long end = sample.index.container(container).orElseThrow().endOffset();
       for (int offset = 0; offset < end; offset += PAGE_BYTES) {
-        play(phase, container, offset, 1);
-        play(phase, container, offset, 3);
+        run(phase, container, offset, 1);
+        run(phase, container, offset, 3);
         caseCount++;
       }
     }
@@ -79,7 +79,7 @@ class BadSectorTest {
     live.remove(number);
   }
 
-  private static void play(Phase phase, int container, int offset, int pageCount)
+  private static void run(Phase phase, int container, int offset, int pageCount)
       throws IOException {
     var live = new TreeSet<Integer>();
     var disk = filledDisk(phase, live);

@@ -23,7 +23,7 @@ class PrefetchTest {
   private static final int SHARD_BYTES = 50_000;
 
   @Test
-  void the_batch_of_a_rebuild_takes_one_sync_and_its_long_shards_are_loaded_even_alone()
+  void the_batch_of_a_rebuild_takes_one_fsync_and_its_long_shards_are_loaded_even_alone()
       throws Exception {
     assertThat(ShardStoreConfig.DEFAULT.internal().commitBytes())
         .isGreaterThan(DiskTask.Rebuild.MAX_BYTES + (1L << 20));
@@ -35,7 +35,7 @@ class PrefetchTest {
     var bytes = Arena.ofAuto().allocate(length);
     var deadline = Deadline.after(Duration.ofMinutes(1));
     var appends = new ArrayList<ShardAppend>();
-    int syncsBefore = disk.files.syncs();
+    int fsyncsBefore = disk.files.fsyncs();
 
     disk.store.appendAll(
         IntStream.range(0, 8)
@@ -44,7 +44,7 @@ class PrefetchTest {
         deadline,
         appends::add);
     appends.getLast().awaitDurable(deadline);
-    assertThat(disk.files.syncs()).isEqualTo(syncsBefore + 1);
+    assertThat(disk.files.fsyncs()).isEqualTo(fsyncsBefore + 1);
 
     disk.files.readAheads.clear();
     disk.store.prefetch(

@@ -113,7 +113,7 @@ class ReclaimerTest {
       long before = disk.files.allocatedBytes(FIRST);
       switch (step) {
         case "write" -> disk.files.failWrites(1);
-        case "sync" -> disk.files.failSyncs(1);
+        case "sync" -> disk.files.failFsyncs(1);
         default -> disk.files.failPunches(1);
       }
       disk.store.maintain();

@@ -157,10 +157,10 @@ class ShardStoreTest {
   }
 
   @Test
-  void many_shards_share_one_sync() throws IOException, InterruptedException {
+  void many_shards_share_one_fsync() throws IOException, InterruptedException {
     var disk = new SimulatedDisk(4, SimulatedDisk.CONFIG.withContainerBytes(16 << 20));
     disk.put(1, 100);
-    int before = disk.files.syncs();
+    int before = disk.files.fsyncs();
     List<ShardAppend> appends = new ArrayList<>();
     // While the writer is blocked, all of these requests wait; then they are committed together.
     var files = disk.files;
@@ -172,22 +172,22 @@ class ShardStoreTest {
     for (var append : appends) {
       append.awaitDurable(Deadline.after(SimulatedDisk.minute()));
     }
-    assertThat(disk.files.syncs() - before).isLessThanOrEqualTo(3);
+    assertThat(disk.files.fsyncs() - before).isLessThanOrEqualTo(3);
     disk.store.close();
   }
 
   @Test
-  void a_failed_sync_seals_the_container_and_makes_the_disk_suspect_until_a_probe_succeeds()
+  void a_failed_fsync_seals_the_container_and_makes_the_disk_suspect_until_a_probe_succeeds()
       throws IOException {
     var disk = new SimulatedDisk(5);
     disk.put(1, 1000);
-    disk.files.failSyncs(1);
+    disk.files.failFsyncs(1);
     assertThatThrownBy(() -> disk.put(2, 1000)).isInstanceOf(IOException.class);
     assertThat(disk.store.state()).isEqualTo(DiskState.SUSPECT);
     assertThatThrownBy(() -> disk.put(3, 1000)).isInstanceOf(DiskSuspectException.class);
     assertThat(disk.get(1, 0, 1000)).isEqualTo(SimulatedDisk.content(1, 1000));
     int sealedLength = disk.files.length(ContainerFormat.fileName(1));
-    disk.files.failSyncs(1);
+    disk.files.failFsyncs(1);
     assertThatThrownBy(() -> disk.store.maintain()).isInstanceOf(IOException.class);
     assertThat(disk.store.state()).isEqualTo(DiskState.SUSPECT);
     disk.store.maintain();
@@ -256,9 +256,9 @@ class ShardStoreTest {
   }
 
   @Test
-  void a_failed_sync_is_reported_as_an_io_error_until_a_probe_succeeds() throws IOException {
+  void a_failed_fsync_is_reported_as_an_io_error_until_a_probe_succeeds() throws IOException {
     var disk = new SimulatedDisk(21);
-    disk.files.failSyncs(1);
+    disk.files.failFsyncs(1);
     assertThatThrownBy(() -> disk.put(2, 1000)).isInstanceOf(IOException.class);
     assertThat(disk.store.status().fault()).contains(DiskFault.IO_ERROR);
     disk.store.maintain();
@@ -267,7 +267,7 @@ class ShardStoreTest {
   }
 
   @Test
-  void a_failed_write_is_treated_like_a_failed_sync() throws IOException {
+  void a_failed_write_is_treated_like_a_failed_fsync() throws IOException {
     var disk = new SimulatedDisk(6);
     disk.files.failWrites(1);
     assertThatThrownBy(() -> disk.put(1, 1000)).isInstanceOf(IOException.class);
@@ -464,17 +464,17 @@ class ShardStoreTest {
   }
 
   @Test
-  void compaction_syncs_many_copies_together() throws IOException {
+  void compaction_fsyncs_many_copies_together() throws IOException {
     var disk = new SimulatedDisk(30);
     disk.files.setPunchesHoles(false);
     for (int number = 0; number < 200; number++) {
       disk.put(number, 100);
     }
     disk.store.erase(IntStream.range(60, 200).mapToObj(SimulatedDisk::key).toList());
-    long before = disk.files.syncs();
+    long before = disk.files.fsyncs();
     disk.reclaim();
     assertThat(disk.store.containers()).doesNotContain(1);
-    assertThat(disk.files.syncs() - before).isLessThan(10);
+    assertThat(disk.files.fsyncs() - before).isLessThan(10);
     disk.crashAndOpen(true);
     assertThat(disk.store.list(Optional.empty(), 200)).hasSize(60);
     disk.store.close();

@@ -249,9 +249,9 @@ class AlertModelTest {
       mailDownUntil = random.nextBoolean() ? 0 : now + random.nextInt(HOUR / 2);
       Collections.shuffle(gateways, random);
       if (episode.gatewayCount == 1) {
-        play(episode, gateways.getFirst());
+        run(episode, gateways.getFirst());
       } else {
-        playInCluster(episode, gateways.getFirst(), gateways.getLast());
+        runInCluster(episode, gateways.getFirst(), gateways.getLast());
       }
       common.clear();
       gateways.forEach(Gateway::heal);
@@ -279,7 +279,7 @@ class AlertModelTest {
       assertThat(phone).as(story).hasSize(2);
     }
 
-    private void play(Episode episode, Gateway victim) {
+    private void run(Episode episode, Gateway victim) {
       switch (episode) {
         case BLIP -> {
           common.add(REPAIR);
@@ -332,7 +332,7 @@ class AlertModelTest {
             DISK_FILLS_UP,
             SECOND_BACKUP_PROBLEM,
             PROBLEM_OUT_OF_SIGHT ->
-            playDuringIncident(episode);
+            runDuringIncident(episode);
         default -> {
           gateways.forEach(one -> one.isRunning = one.equals(victim));
           victim.isCutOff = true;
@@ -343,7 +343,7 @@ class AlertModelTest {
       }
     }
 
-    private void playDuringIncident(Episode episode) {
+    private void runDuringIncident(Episode episode) {
       switch (episode) {
         case SYMPTOM_BESIDE_OLD_FAULT -> {
           loseDrive("d1");
@@ -390,7 +390,7 @@ class AlertModelTest {
       }
     }
 
-    private void playInCluster(Episode episode, Gateway victim, Gateway other) {
+    private void runInCluster(Episode episode, Gateway victim, Gateway other) {
       switch (episode) {
         case ROLLING_RESTART -> gateways.forEach(Gateway::restart);
         case NO_RETURN -> {

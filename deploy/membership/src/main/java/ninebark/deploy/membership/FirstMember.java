@@ -40,7 +40,7 @@ public final class FirstMember {
   public static void mark(Path index) throws IOException {
     Files.createDirectories(index);
     Folders.write(index.resolve(MARK), "");
-    Folders.sync(index.toAbsolutePath().getParent());
+    Folders.fsync(index.toAbsolutePath().getParent());
   }
 
   public static boolean isMarked(Path index) {
@@ -50,7 +50,7 @@ public final class FirstMember {
   /** Removes the mark from a replica that has led its group, whose log now names the members. */
   public static void unmark(Path index) throws IOException {
     if (Files.deleteIfExists(index.resolve(MARK))) {
-      Folders.sync(index);
+      Folders.fsync(index);
     }
   }
 

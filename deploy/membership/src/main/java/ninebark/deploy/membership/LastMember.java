@@ -82,6 +82,6 @@ public final class LastMember {
     Folders.write(folder.formerMember(), "");
     var _ = DiskFolders.MEMBERSHIP.store(DiskFolders.ENDED_MEMBERSHIP, DiskFolders.holders(config));
     Files.delete(PinnedFolder.locate(folder.root().resolve(DataFolder.MEMBERSHIP)));
-    Folders.sync(folder.root());
+    Folders.fsync(folder.root());
   }
 }

@@ -132,7 +132,7 @@ record ReplicaChange(DataFolder folder, Machine self) {
       FirstMember.mark(part);
     }
     Files.move(part, draft(), StandardCopyOption.ATOMIC_MOVE);
-    Folders.sync(folder.root());
+    Folders.fsync(folder.root());
   }
 
   /** Puts the draft in the place of the old replica, if there is a draft. */
@@ -141,7 +141,7 @@ record ReplicaChange(DataFolder folder, Machine self) {
       new KeptReplicas(folder.index()).moveTo(draft());
       Folders.delete(folder.index());
       Files.move(draft(), folder.index(), StandardCopyOption.ATOMIC_MOVE);
-      Folders.sync(folder.root());
+      Folders.fsync(folder.root());
     }
   }
 

@@ -77,10 +77,10 @@ public final class IntruderModel {
   }
 
   /** Runs the histories of some seeds, each in a subfolder of its own. */
-  public static void play(Path folder, long firstSeed, int count) throws IOException {
+  public static void run(Path folder, long firstSeed, int count) throws IOException {
     for (long seed = firstSeed; seed < firstSeed + count; seed++) {
       try (var cluster = new ModelCluster(folder.resolve("seed-" + seed))) {
-        new IntruderModel(seed, cluster).play();
+        new IntruderModel(seed, cluster).run();
       } catch (AssertionError broken) {
         throw new AssertionError(
             "%s%nReplay: ./ninebark test 'IntruderModelTest#nothing*' -Dninebark.seed=%d"
@@ -90,7 +90,7 @@ public final class IntruderModel {
     }
   }
 
-  private void play() throws IOException {
+  private void run() throws IOException {
     takeSteps();
     followDocumentedSteps();
     isLockedOut = true;

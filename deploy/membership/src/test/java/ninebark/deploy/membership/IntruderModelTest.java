@@ -71,9 +71,9 @@ class IntruderModelTest {
   void nothing_that_the_intruders_hold_is_accepted_after_the_documented_steps() throws IOException {
     var chosen = Long.getLong("ninebark.seed");
     if (chosen == null) {
-      IntruderModel.play(folder, 0, Soak.choose(GATE_SEED_COUNT, 2000));
+      IntruderModel.run(folder, 0, Soak.choose(GATE_SEED_COUNT, 2000));
     } else {
-      IntruderModel.play(folder, chosen, Integer.getInteger("ninebark.seeds", 1));
+      IntruderModel.run(folder, chosen, Integer.getInteger("ninebark.seeds", 1));
     }
   }
 
@@ -93,11 +93,11 @@ class IntruderModelTest {
     }
     try (var loader =
         new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
-      var play =
+      var run =
           loader
               .loadClass(IntruderModel.class.getName())
-              .getMethod("play", Path.class, long.class, int.class);
-      assertThatThrownBy(() -> play.invoke(null, folder, 0L, GATE_SEED_COUNT))
+              .getMethod("run", Path.class, long.class, int.class);
+      assertThatThrownBy(() -> run.invoke(null, folder, 0L, GATE_SEED_COUNT))
           .cause()
           .hasMessageContaining(protection.symptom);
     }

@@ -154,7 +154,7 @@ final class Faults {
       }
       case DISK_ERROR -> {
         if (world.random.nextBoolean()) {
-          node.disk().files().failSyncs(1);
+          node.disk().files().failFsyncs(1);
         } else {
           node.disk().files().failWrites(1);
         }

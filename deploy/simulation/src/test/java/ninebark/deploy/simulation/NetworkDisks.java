@@ -282,7 +282,7 @@ final class NetworkDisks implements Disks {
           try {
             var _ = durable.get(Math.max(1, until.left().toNanos()), TimeUnit.NANOSECONDS);
           } catch (TimeoutException _) {
-            throw new DiskTimeoutException(node.host + " did not sync in time");
+            throw new DiskTimeoutException(node.host + " did not fsync in time");
           } catch (ExecutionException failed) {
             throw failure(failed.getCause());
           }

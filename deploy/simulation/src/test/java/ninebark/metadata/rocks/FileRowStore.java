@@ -170,7 +170,7 @@ public final class FileRowStore implements AutoCloseable {
 
   public void flush() throws IOException {
     live.awaitEnd();
-    SimulatedCalls.syncRows();
+    SimulatedCalls.fsyncRows();
     requireOpen();
     save(folder);
     flushed = storedPosition();
@@ -186,7 +186,7 @@ public final class FileRowStore implements AutoCloseable {
   }
 
   private void link(Path copy) throws IOException {
-    SimulatedCalls.syncRows();
+    SimulatedCalls.fsyncRows();
     requireOpen();
     save(folder);
     create(copy);

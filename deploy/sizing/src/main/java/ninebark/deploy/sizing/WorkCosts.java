@@ -123,8 +123,8 @@ public record WorkCosts(
 
   /** Returns the cost of erasing so many objects, or the stripes that they had before a move. */
   public Load garbageCollection(double objects, int driveCount) {
-    double syncs = Math.min(driveCount, ERASED_AT_ONCE * longTerm.n());
-    return new Load(objects / ERASED_AT_ONCE * syncs, 0, objects * ERASURE_ROWS);
+    double fsyncs = Math.min(driveCount, ERASED_AT_ONCE * longTerm.n());
+    return new Load(objects / ERASED_AT_ONCE * fsyncs, 0, objects * ERASURE_ROWS);
   }
 
   /**

@@ -59,7 +59,7 @@ class GrowthTest {
   }
 
   @Test
-  void a_long_rest_keeps_the_forecast_and_older_growth_is_forgotten() {
+  void a_long_idle_time_keeps_the_forecast_and_older_growth_is_forgotten() {
     var growth = new Growth();
     growth.add(START, 0);
     growth.add(START.plus(Duration.ofDays(30)), 30);

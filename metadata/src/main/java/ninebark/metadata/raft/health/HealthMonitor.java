@@ -50,7 +50,7 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
   public static final Duration INTERVAL = Duration.ofMillis(200);
   private static final Duration MAX_REPORT_AGE = Duration.ofSeconds(1);
   private static final Duration FIRST_PROBATION = Duration.ofSeconds(10);
-  private static final int ROUNDS_PER_IDLE_SYNC = 10;
+  private static final int ROUNDS_PER_IDLE_FSYNC = 10;
   private static final int BUSY_ROUNDS = 75;
   private static final Duration USUAL_LATENESS = Duration.ofMillis(10);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
@@ -71,7 +71,7 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
       Executors.newFixedThreadPool(1, Thread.ofPlatform().daemon().name("index-probe").factory());
 
   /** Without entries the drive is fsynced rarely, but a hang may also be why there are none. */
-  private volatile boolean needsSync;
+  private volatile boolean needsFsync;
 
   private long roundCount;
   private long roundNanos;
@@ -148,14 +148,14 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
       activity.noteDemand();
     }
     successions.values().forEach(each -> each.check(of(each.replica())));
-    if (wasAwake && ++roundCount % ROUNDS_PER_IDLE_SYNC == 0) {
-      needsSync = true;
+    if (wasAwake && ++roundCount % ROUNDS_PER_IDLE_FSYNC == 0) {
+      needsFsync = true;
     }
     boolean isStalled = false;
     for (var each : successions.values()) {
       isStalled |= each.checkStall();
     }
-    if ((wasAwake || needsSync) && drive.begin(System.nanoTime())) {
+    if ((wasAwake || needsFsync) && drive.begin(System.nanoTime())) {
       driveThread.execute(isStalled ? drive::fail : this::probeDrive);
     }
     probeLinks();
@@ -211,14 +211,14 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
           folder.reserve().shortage().filter(found -> found != Shortage.BYTES).isPresent()
               ? 0
               : device.getUsableSpace();
-      if (needsSync && freeBytes >= GroupHealth.MIN_FREE_BYTES) {
-        needsSync = false;
+      if (needsFsync && freeBytes >= GroupHealth.MIN_FREE_BYTES) {
+        needsFsync = false;
         StalledDevices.probe(folder.path());
       }
       drive.succeed(System.nanoTime());
     } catch (IOException failure) {
       LOG.debug("cannot probe the drive of the index", failure);
-      needsSync = true;
+      needsFsync = true;
       drive.fail();
     }
   }
@@ -305,7 +305,7 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
 
   /** Has the drive probed, because a replica is about to write. */
   public void noteWrite() {
-    needsSync = true;
+    needsFsync = true;
     loop.wake();
   }
 

@@ -77,7 +77,7 @@ final class PartitionFolders {
     if (!wasStarted(group)) {
       PinnedFolder.createDirectories(started);
       Folders.write(started.resolve(group.toString()), "");
-      Folders.sync(started.toAbsolutePath().getParent());
+      Folders.fsync(started.toAbsolutePath().getParent());
     }
   }
 
@@ -133,12 +133,12 @@ final class PartitionFolders {
       rows.into(copy.rows());
       try (var files = Files.newDirectoryStream(copy.rows())) {
         for (var file : files) {
-          Folders.sync(file);
+          Folders.fsync(file);
         }
       }
-      Folders.sync(copy.rows());
+      Folders.fsync(copy.rows());
     }
-    Folders.sync(part);
+    Folders.fsync(part);
     observer.completed(Step.COPIED);
     finish(group);
     observer.completed(Step.CREATED);
@@ -164,8 +164,8 @@ final class PartitionFolders {
 
   private void finish(UUID group) throws IOException {
     Files.move(unfinished(group), of(group));
-    Folders.sync(folder);
-    Folders.sync(folder.toAbsolutePath().getParent());
+    Folders.fsync(folder);
+    Folders.fsync(folder.toAbsolutePath().getParent());
   }
 
   /**
@@ -189,7 +189,7 @@ final class PartitionFolders {
       observer.completed(Step.BEGUN);
     }
     PinnedFolder.createDirectories(copy.log());
-    Folders.sync(copy.path());
+    Folders.fsync(copy.path());
     markStarted(copy.group());
     return copy.installedPosition().term() == FIRST_TERM ? rows.bounds().own() : Optional.empty();
   }
@@ -198,7 +198,7 @@ final class PartitionFolders {
   void delete(UUID group) throws IOException {
     markStarted(group);
     Files.move(of(group), unfinished(group));
-    Folders.sync(folder);
+    Folders.fsync(folder);
     observer.completed(Step.LEFT);
     Folders.delete(unfinished(group));
   }

@@ -39,12 +39,12 @@ import ninebark.metadata.raft.transport.ReplicaConnections;
 import ninebark.metadata.raft.transport.ReplicaService;
 import ninebark.metadata.raft.transport.ReplicaService.Kind;
 import ninebark.metadata.ratis.ElectionTimeouts;
+import ninebark.metadata.ratis.FsyncedGrpc;
 import ninebark.metadata.ratis.HardState;
 import ninebark.metadata.ratis.HostedGroups;
 import ninebark.metadata.ratis.LogOpening;
 import ninebark.metadata.ratis.NoNetwork;
 import ninebark.metadata.ratis.RatisInternals;
-import ninebark.metadata.ratis.SyncedGrpc;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.background.Activity;
@@ -332,15 +332,15 @@ final class RaftReplica implements AutoCloseable {
         parameters,
         (builder, types) ->
             service.customize(builder, types).intercept(new AcceptedPeers(transport)));
-    SyncedGrpc.setGroups(parameters, groups);
+    FsyncedGrpc.setGroups(parameters, groups);
     return parameters;
   }
 
   /** Fsyncs the folders themselves, which are new at the first start. */
-  private static void syncNew(IndexFolder folder) throws IOException {
-    Folders.sync(folder.segments());
-    Folders.sync(folder.segments().getParent());
-    Folders.sync(folder.log());
+  private static void fsyncNew(IndexFolder folder) throws IOException {
+    Folders.fsync(folder.segments());
+    Folders.fsync(folder.segments().getParent());
+    Folders.fsync(folder.log());
   }
 
   /** Starts a replica of another partition in the same Ratis server. */
@@ -382,7 +382,7 @@ final class RaftReplica implements AutoCloseable {
             server.getDivision(id),
             service);
     replica.serveOthers();
-    syncNew(folder);
+    fsyncNew(folder);
     return replica;
   }
 
@@ -437,7 +437,7 @@ final class RaftReplica implements AutoCloseable {
   }
 
   private static void configureNetwork(RaftProperties properties, IndexPeer self) {
-    RaftConfigKeys.Rpc.setType(properties, new SyncedGrpc());
+    RaftConfigKeys.Rpc.setType(properties, new FsyncedGrpc());
     var present = IndexPeer.at(self.id(), MovedReplicas.locate(self.address()), self.az());
     GrpcConfigKeys.Server.setHost(properties, present.host());
     GrpcConfigKeys.Server.setPort(properties, present.port());
@@ -497,9 +497,9 @@ final class RaftReplica implements AutoCloseable {
         "leader leases depend on clocks");
     require(
         !RaftServerConfigKeys.Log.unsafeFlushEnabled(properties),
-        "entries would be acknowledged before they are synced");
+        "entries would be acknowledged before they are fsynced");
     require(
-        !RaftServerConfigKeys.Log.asyncFlushEnabled(properties), "a failed sync would be ignored");
+        !RaftServerConfigKeys.Log.asyncFlushEnabled(properties), "a failed fsync would be ignored");
     require(
         !RaftServerConfigKeys.Log.useMemory(properties), "the log would not be stored on a disk");
     require(
@@ -759,7 +759,7 @@ final class RaftReplica implements AutoCloseable {
         awaitLeadership();
         RatisInternals.stopPauseMonitor(server);
       }
-      syncNew(folder);
+      fsyncNew(folder);
     } catch (IOException | RuntimeException failure) {
       // Entries are being applied already, so closing only Ratis's server might never end.
       close();

@@ -353,11 +353,11 @@ final class RatisStateMachine extends BaseStateMachine {
                   .setIndex(index)
                   .setConfigurationEntry(voters);
           var draft = file.resolveSibling(file.getFileName() + ".tmp");
-          Folders.sync(Files.write(draft, entry.build().toByteArray()));
+          Folders.fsync(Files.write(draft, entry.build().toByteArray()));
           Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
         }
       }
-      Folders.sync(file.getParent());
+      Folders.fsync(file.getParent());
     } catch (IOException e) {
       var failure = new IllegalStateException("cannot store the voters of the index", e);
       panic.accept(failure);

@@ -47,7 +47,7 @@ public final class CommitFile implements AutoCloseable {
 
   private final RandomAccessFile file;
   private final AtomicBoolean isChanged = new AtomicBoolean();
-  private volatile boolean hasFailedSync;
+  private volatile boolean hasFailedFsync;
   private volatile Optional<Commit> commit;
   private volatile Progress progress;
 
@@ -124,16 +124,16 @@ public final class CommitFile implements AutoCloseable {
     isChanged.set(true);
   }
 
-  void sync() throws IOException {
+  void fsync() throws IOException {
     if (isChanged.getAndSet(false)) {
       try {
-        if (hasFailedSync) {
+        if (hasFailedFsync) {
           rewrite();
         }
         file.getFD().sync();
-        hasFailedSync = false;
+        hasFailedFsync = false;
       } catch (IOException failure) {
-        hasFailedSync = true;
+        hasFailedFsync = true;
         isChanged.set(true);
         throw failure;
       }
@@ -151,7 +151,7 @@ public final class CommitFile implements AutoCloseable {
   @Override
   public void close() throws IOException {
     try (file) {
-      sync();
+      fsync();
     }
   }
 }

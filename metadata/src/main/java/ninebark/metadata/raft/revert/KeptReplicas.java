@@ -51,8 +51,8 @@ public record KeptReplicas(Path home) {
 
   private void create(Path kept) throws IOException {
     PinnedFolder.createDirectories(kept);
-    Folders.sync(folder());
-    Folders.sync(home);
+    Folders.fsync(folder());
+    Folders.fsync(home);
   }
 
   /** Decides that the files of a replica will be kept. */
@@ -76,9 +76,9 @@ public record KeptReplicas(Path home) {
         Files.move(file, target.resolve(file.getFileName()));
       }
     }
-    Folders.sync(target);
+    Folders.fsync(target);
     Files.move(target, newName(replica.group()));
-    Folders.sync(folder());
+    Folders.fsync(folder());
   }
 
   /** Does the same for a folder that is not open. */
@@ -94,7 +94,7 @@ public record KeptReplicas(Path home) {
   public void moveTo(Path successor) throws IOException {
     if (Files.exists(folder())) {
       Files.move(folder(), new KeptReplicas(successor).folder());
-      Folders.sync(successor);
+      Folders.fsync(successor);
     }
   }
 

@@ -68,7 +68,7 @@ public final class ReplicaResync {
   public static void begin(Path path) throws IOException {
     Files.deleteIfExists(newcomer(path));
     if (isPending(path)) {
-      Folders.sync(path);
+      Folders.fsync(path);
     } else {
       ChecksummedText.write(marker(path), "ninebark-resync " + VERSION + "\n");
     }
@@ -157,7 +157,7 @@ public final class ReplicaResync {
   /** Ends the resync of a closed replica that has caught up. */
   public static void end(Path path) throws IOException {
     Files.delete(marker(path));
-    Folders.sync(path);
+    Folders.fsync(path);
   }
 
   /** Deletes the damaged files and all that depend on them, unless they must be kept. */
@@ -169,7 +169,7 @@ public final class ReplicaResync {
     Folders.delete(folder.checkpoints());
     Folders.delete(folder.incoming());
     if (Files.isDirectory(folder.segments())) {
-      Folders.sync(folder.segments());
+      Folders.fsync(folder.segments());
     }
   }
 

@@ -397,7 +397,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
           witness,
           index);
       file.update(now -> new Progress(now.commitIndexes(), true));
-      file.sync();
+      file.fsync();
     }
   }
 
@@ -442,7 +442,7 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
       loop.wake();
     }
     file.update(now -> new Progress(indexes, now.isReverted()));
-    file.sync();
+    file.fsync();
   }
 
   /** Takes the next step of a reverted replica. */

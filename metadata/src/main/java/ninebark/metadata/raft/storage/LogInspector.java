@@ -121,7 +121,7 @@ public final class LogInspector {
               .formatted(folder, next - 1, applied.index()));
     }
     // Ratis assumes that all entries are fsynced, but a killed process may only have written them.
-    Folders.sync(segments.getLast().file);
+    Folders.fsync(segments.getLast().file);
     return Math.max(next - 1, applied.index());
   }
 

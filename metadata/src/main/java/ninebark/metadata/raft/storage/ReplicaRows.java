@@ -633,13 +633,13 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
    * @param snapshot a folder with RocksDB's fsynced files, which is moved away
    */
   public void keep(Path snapshot) throws IOException {
-    Folders.sync(snapshot);
+    Folders.fsync(snapshot);
     if (Files.exists(completeFolder(folder))) {
       Folders.delete(incomingFolder(folder));
       Files.move(completeFolder(folder), incomingFolder(folder));
     }
     Files.move(snapshot, completeFolder(folder));
-    Folders.sync(folder.path());
+    Folders.fsync(folder.path());
   }
 
   /** Replaces these rows by the snapshot that was kept. Threads: the updater's. */
@@ -665,7 +665,7 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
     }
     Folders.delete(folder.rows());
     Files.move(completeFolder(folder), folder.rows());
-    Folders.sync(folder.rows().toAbsolutePath().getParent());
+    Folders.fsync(folder.rows().toAbsolutePath().getParent());
   }
 
   /**

@@ -36,7 +36,7 @@ class EntryCostTest {
   private final Map<String, Long> counts = new ConcurrentSkipListMap<>();
 
   @Test
-  void an_entry_takes_one_message_to_each_follower_and_two_writes_and_one_sync_on_each_replica()
+  void an_entry_takes_one_message_to_each_follower_and_two_writes_and_one_fsync_on_each_replica()
       throws Exception {
     long periodic;
     var events = folder.resolve("files.jfr");

@@ -58,8 +58,9 @@ class RatisSafetyTest {
         p -> RaftServerConfigKeys.Read.setOption(p, RaftServerConfigKeys.Read.Option.DEFAULT),
         "not linearizable");
     refused(p -> RaftServerConfigKeys.Read.setLeaderLeaseEnabled(p, true), "depend on clocks");
-    refused(p -> RaftServerConfigKeys.Log.setUnsafeFlushEnabled(p, true), "before they are synced");
-    refused(p -> RaftServerConfigKeys.Log.setAsyncFlushEnabled(p, true), "failed sync");
+    refused(
+        p -> RaftServerConfigKeys.Log.setUnsafeFlushEnabled(p, true), "before they are fsynced");
+    refused(p -> RaftServerConfigKeys.Log.setAsyncFlushEnabled(p, true), "failed fsync");
     refused(p -> RaftServerConfigKeys.Log.setUseMemory(p, true), "not be stored on a disk");
     refused(
         p ->

@@ -234,7 +234,7 @@ class RepeatedEntriesTest {
   }
 
   @Test
-  void a_refused_snapshot_does_not_let_a_resent_entry_overtake_its_sync() throws Exception {
+  void a_refused_snapshot_does_not_let_a_resent_entry_overtake_its_fsync() throws Exception {
     holdDrive();
     var first = new Stream(channel, group.group);
     var second = new Stream(channel, group.group);
@@ -253,7 +253,7 @@ class RepeatedEntriesTest {
   }
 
   @Test
-  void a_replica_does_not_stand_until_its_replacing_entries_are_synced() throws Exception {
+  void a_replica_does_not_stand_until_its_replacing_entries_are_fsynced() throws Exception {
     var deposed = new Stream(channel, group.group);
     deposed.send(-1, 0, 1);
     assertThat(deposed.reply().getResult()).isEqualTo(AppendResult.SUCCESS);

@@ -104,11 +104,11 @@ public final class DataFolderMove {
           draft, FileTime.from(Files.getLastModifiedTime(root).toInstant().plusSeconds(1)));
       for (var entry : entries(draft)) {
         if (!Files.isSymbolicLink(entry)) {
-          Folders.sync(entry);
+          Folders.fsync(entry);
         }
       }
       Files.move(draft, disk.resolve(DiskFolders.SUBSTITUTE), StandardCopyOption.ATOMIC_MOVE);
-      Folders.sync(disk);
+      Folders.fsync(disk);
     } finally {
       Folders.delete(draft);
     }

@@ -545,7 +545,7 @@ public final class DiskFolders {
     for (var link : unlisted.entrySet()) {
       if (!isNeeded.test(Optional.ofNullable(identities.get(link.getKey())))) {
         Files.delete(link.getValue());
-        Folders.sync(link.getValue().getParent());
+        Folders.fsync(link.getValue().getParent());
       }
     }
   }
@@ -666,6 +666,6 @@ public final class DiskFolders {
               .formatted(az, folder),
           refused);
     }
-    Folders.sync(az);
+    Folders.fsync(az);
   }
 }

@@ -8,17 +8,19 @@ import java.util.List;
  */
 enum Correction {
   DURABLE_TERM("ratis/HardState", "write(copy, next);", ""),
-  APPEND_AFTER_SYNC(
+  APPEND_AFTER_FSYNC(
       new Edit("ratis/Appends", "replica.getRaftLog().getFlushIndex() < index", "false"),
       new Edit(
           "ratis/CorrectedReplica", "writing = new Semaphore(1,", "writing = new Semaphore(1000,")),
   ONE_REQUEST(
       "ratis/CorrectedReplica", "inTurn(() -> appends.append(request))", "appends.append(request)"),
   COMPARED_COMMIT("ratis/Appends", "request.hasPreviousLog() ||", "true ||"),
-  SYNCED_COMMIT("ratis/CorrectedReplica", "writing.availablePermits() == 0", "false"),
-  SYNCED_CANDIDATE("ratis/CorrectedReplica", "&& !appends.isReplacing()", ""),
+  FSYNCED_COMMIT("ratis/CorrectedReplica", "writing.availablePermits() == 0", "false"),
+  FSYNCED_CANDIDATE("ratis/CorrectedReplica", "&& !appends.isReplacing()", ""),
   REPEATED_ENTRIES(
-      "ratis/Appends", "return repeat(request, last);", "requireSynced(replica, last.getIndex());"),
+      "ratis/Appends",
+      "return repeat(request, last);",
+      "requireFsynced(replica, last.getIndex());"),
   REPLACED_ENTRIES("ratis/Appends", "? replace(request)", "? pass(request)"),
   DEPOSED_SNAPSHOT("ratis/IncomingSnapshots", ".clearLastRaftConfigurationLogEntryProto()", ""),
   SNAPSHOT_VOTERS(
@@ -26,10 +28,10 @@ enum Correction {
       "Math.min(voters.getIndex(), position.getIndex())",
       "voters.getIndex()"),
   SNAPSHOT_AFTER_APPLY("ratis/IncomingSnapshots", "requireApplied(replica);", ""),
-  DURABLE_SNAPSHOT("ratis/IncomingSnapshots", "syncFiles(chunk);", ""),
+  DURABLE_SNAPSHOT("ratis/IncomingSnapshots", "fsyncFiles(chunk);", ""),
   CONTRADICTING_LOG("ratis/IncomingSnapshots", "log.truncate(position.getIndex()).join();", ""),
   VOTE_AFTER_SNAPSHOT("ratis/CorrectedReplica", "IncomingSnapshots.requireInstalled(replica);", ""),
-  SYNC_AT_START("raft/storage/LogInspector", "Folders.sync(segments.getLast().file);", ""),
+  FSYNC_AT_START("raft/storage/LogInspector", "Folders.fsync(segments.getLast().file);", ""),
   ONE_ELECTION("ratis/ElectionTimeouts", "elections.isEmpty() &&", ""),
   ONE_CHANGE("raft/client/IndexVoters", "next.size() == current.size()", "true"),
   CONFIRMED_READS(

@@ -60,14 +60,14 @@ final class Drive {
   private final Map<Path, Content> overwritten = new TreeMap<>();
 
   /** Amid faults, the drives differ in their speed. */
-  private final int maxSyncMillis;
+  private final int maxFsyncMillis;
 
   Health health = Health.GOOD;
   private boolean isNextAccessSlow;
 
   Drive(Schedule schedule) {
     this.schedule = schedule;
-    maxSyncMillis = schedule.any(List.of(10, 10, 300));
+    maxFsyncMillis = schedule.any(List.of(10, 10, 300));
   }
 
   long freeBytes() {
@@ -97,10 +97,10 @@ final class Drive {
     return channel.write(bytes);
   }
 
-  void sync(FileChannel channel, boolean withMetadata) throws IOException {
+  void fsync(FileChannel channel, boolean withMetadata) throws IOException {
     var file = fileOf(channel);
     if (isLog(file)) {
-      schedule.faults.notice(Nemesis.Moment.LOG_SYNC, schedule.machine());
+      schedule.faults.notice(Nemesis.Moment.LOG_FSYNC, schedule.machine());
     }
     await();
     // Like a real fsync, this fails if the thread was interrupted.
@@ -111,7 +111,7 @@ final class Drive {
     }
   }
 
-  void sync(RandomAccessFile file) throws IOException {
+  void fsync(RandomAccessFile file) throws IOException {
     try {
       var name = RandomAccessFile.class.getDeclaredField("path");
       name.setAccessible(true);
@@ -124,13 +124,13 @@ final class Drive {
   }
 
   /** Returns the fsynced beginning of a file, with one character for each byte. */
-  String syncedText(Path file) throws IOException {
+  String fsyncedText(Path file) throws IOException {
     var text = Files.readString(file, StandardCharsets.ISO_8859_1);
     return text.substring(
         0, (int) Math.min(text.length(), unsynced.getOrDefault(file, Long.MAX_VALUE)));
   }
 
-  void syncNames() {
+  void fsyncNames() {
     await();
     replaced.clear();
   }
@@ -154,7 +154,7 @@ final class Drive {
   private void await() {
     schedule.faults.notice(Nemesis.Moment.SYNC, schedule.machine());
     access();
-    int usualMillis = schedule.faults.isActive() ? maxSyncMillis : 10;
+    int usualMillis = schedule.faults.isActive() ? maxFsyncMillis : 10;
     schedule.sleep(schedule.upTo(Duration.ofMillis(health == Health.SLOW ? 2000 : usualMillis)));
     if (health == Health.CRAWLING) {
       schedule.sleep(Duration.ofMillis(1000 + schedule.random.nextInt(1000)));

@@ -132,11 +132,11 @@ final class Invariants {
 
   /** Checks the log with which a replica is about to answer its first request. */
   void started(Machine machine) {
-    checkSynced(machine, _ -> true);
+    checkFsynced(machine, _ -> true);
   }
 
   /** Requires that a replica is right about what it has fsynced, if it is in a certain state. */
-  private void checkSynced(Machine machine, Predicate<DivisionInfo> isConcerned) {
+  private void checkFsynced(Machine machine, Predicate<DivisionInfo> isConcerned) {
     var replica = machine.replicas.get(group);
     boolean isRight =
         schedule.preemptions.without(
@@ -235,7 +235,7 @@ final class Invariants {
       if (!request.getPreVote()) {
         checkForgotten(sender, request);
         if (sender.info(group).filter(DivisionInfo::isCandidate).isPresent()) {
-          checkSynced(sender, DivisionInfo::isCandidate);
+          checkFsynced(sender, DivisionInfo::isCandidate);
         }
       }
       schedule.faults.notice(Nemesis.Moment.CANDIDACY, sender);
@@ -455,7 +455,7 @@ final class Invariants {
                 .preemptions
                 .without(() -> snapshotOf(machine.replicas.get(group)))
                 .getIndex()
-        || machine.hasSynced(group, entries.get(position));
+        || machine.hasFsynced(group, entries.get(position));
   }
 
   private static TermIndex snapshotOf(RaftServer.Division replica) {

@@ -250,12 +250,12 @@ final class Machine {
   }
 
   /** Returns true if a power cut would leave this entry in a file of the log. */
-  boolean hasSynced(UUID group, LogEntryProto entry) {
+  boolean hasFsynced(UUID group, LogEntryProto entry) {
     try (var files =
         Files.newDirectoryStream(folderOf(group).resolve("log/" + group + "/current"))) {
       var bytes = entry.toByteString().toString(StandardCharsets.ISO_8859_1);
       for (var file : files) {
-        if (Drive.isLog(file) && drive.syncedText(file).contains(bytes)) {
+        if (Drive.isLog(file) && drive.fsyncedText(file).contains(bytes)) {
           return true;
         }
       }

@@ -33,7 +33,7 @@ final class Nemesis {
     INSTALLATION,
     TRUNCATION,
     PURGE,
-    LOG_SYNC,
+    LOG_FSYNC,
     SYNC,
     PREEMPTION
   }
@@ -198,7 +198,7 @@ final class Nemesis {
   void notice(Moment moment, Machine machine) {
     noticed.add(moment);
     // These three are so frequent that nothing would last.
-    if (moment != Moment.SYNC && moment != Moment.LOG_SYNC && moment != Moment.ACKNOWLEDGEMENT) {
+    if (moment != Moment.SYNC && moment != Moment.LOG_FSYNC && moment != Moment.ACKNOWLEDGEMENT) {
       waiters.stream()
           .filter(each -> each.isDue.test(moment, machine) && schedule.random.nextBoolean())
           .forEach(each -> schedule.after(Duration.ZERO, () -> wake(each)));

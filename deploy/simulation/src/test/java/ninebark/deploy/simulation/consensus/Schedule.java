@@ -316,7 +316,7 @@ final class Schedule {
     // The last measurements become outdated.
     scheduler.run(RECOVERY_TIME);
     var _ = faults.cause(fault, victim);
-    count("faults at rest");
+    count("faults while idle");
     scheduler.run(upTo(Duration.ofSeconds(15)));
     long quiet = load.eventCount;
     load.hasClients = gateway::equals;

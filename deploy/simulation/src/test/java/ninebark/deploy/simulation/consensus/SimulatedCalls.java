@@ -302,7 +302,7 @@ public final class SimulatedCalls {
 
   @Replaces(FileChannel.class)
   public static void force(FileChannel channel, boolean withMetadata) throws IOException {
-    drive().sync(channel, withMetadata);
+    drive().fsync(channel, withMetadata);
   }
 
   @Replaces(FileChannel.class)
@@ -326,7 +326,7 @@ public final class SimulatedCalls {
 
   @Replaces(RandomAccessFile.class)
   public static FileDescriptor getFD(RandomAccessFile file) throws IOException {
-    drive().sync(file);
+    drive().fsync(file);
     return file.getFD();
   }
 
@@ -367,8 +367,8 @@ public final class SimulatedCalls {
     return drive().freeBytes();
   }
 
-  public static void syncRows() {
-    drive().syncNames();
+  public static void fsyncRows() {
+    drive().fsyncNames();
   }
 
   private static Drive drive() {

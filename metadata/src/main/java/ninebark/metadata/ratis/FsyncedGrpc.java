@@ -21,7 +21,7 @@ import org.apache.ratis.server.leader.LogAppender;
  * Ratis' gRPC transport, which passes the requests between replicas through a {@link
  * CorrectedReplica}. Ratis creates it from this class's name.
  */
-public final class SyncedGrpc implements RpcType {
+public final class FsyncedGrpc implements RpcType {
   private static final String GROUPS = "ninebark.groups";
 
   /** Passes the groups to the factory through Ratis' parameters. */
@@ -31,7 +31,7 @@ public final class SyncedGrpc implements RpcType {
 
   @Override
   public String name() {
-    return SyncedGrpc.class.getName();
+    return FsyncedGrpc.class.getName();
   }
 
   @Override
@@ -58,7 +58,7 @@ public final class SyncedGrpc implements RpcType {
       var synced =
           (RaftServer)
               Proxy.newProxyInstance(
-                  SyncedGrpc.class.getClassLoader(),
+                  FsyncedGrpc.class.getClassLoader(),
                   new Class<?>[] {RaftServer.class},
                   (self, method, arguments) -> invoke(server, method, arguments));
       return (GrpcServicesImpl) super.newRaftServerRpc(synced);
