@@ -40,8 +40,7 @@ public record StripeReferenceLookup(Index index) implements StripeReferences {
         new Query.FindReferences(List.of(new Ledger.Position(stripe.group(), stripe.stripe())));
     try {
       // The partitions answer one after the other, so a rename can hide an object from one query.
-      return stateOf(stripe) == StripeReferenceState.REFERENCED
-          && index.query(find).isEmpty()
+      return index.query(find).isEmpty()
           && index.query(new Query.ReadLedgerStatus()).isComplete()
           && index.query(find).isEmpty();
     } catch (IOException offline) {

@@ -5,7 +5,6 @@ import static java.lang.constant.ConstantDescs.CD_String;
 import static java.lang.constant.ConstantDescs.CD_int;
 import static java.lang.constant.ConstantDescs.CD_void;
 
-import java.io.IOException;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.CodeBuilder;
@@ -26,12 +25,12 @@ import java.lang.classfile.instruction.NewReferenceArrayInstruction;
 import java.lang.classfile.instruction.ReturnInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import ninebark.deploy.fixture.InstrumentingLoader;
 
 /**
  * Loads Ninebark's classes a second time, with calls of {@link Probes} and {@link Turns} inserted.
@@ -40,7 +39,7 @@ import java.util.regex.Pattern;
  * <p>Loops inside the JDK are not counted, unless they call Ninebark's code for each element. The
  * codecs are not counted either, because their work follows the bytes, which are.
  */
-final class CountingLoader extends ClassLoader {
+final class CountingLoader extends InstrumentingLoader {
   /** The classes that the test and the store have in common. */
   private static final Pattern SHARED =
       Pattern.compile(
@@ -78,44 +77,18 @@ final class CountingLoader extends ClassLoader {
   /** The inserted code has no branches, so the stack maps are copied instead of computed. */
   private final ClassFile files = ClassFile.of(ClassFile.StackMapsOption.DROP_STACK_MAPS);
 
-  private final Path replacements;
-
-  /**
-   * @param replacements a folder whose classes are loaded instead of those of the build
-   */
   CountingLoader(Path replacements) {
-    super(CountingLoader.class.getClassLoader());
-    this.replacements = replacements;
+    super(replacements);
   }
 
   @Override
-  protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-    if (SHARED.matcher(name).matches()) {
-      return super.loadClass(name, resolve);
-    }
-    synchronized (getClassLoadingLock(name)) {
-      var loaded = findLoadedClass(name);
-      return loaded != null ? loaded : findClass(name);
-    }
+  protected boolean isShared(String name) {
+    return SHARED.matcher(name).matches();
   }
 
   @Override
-  protected Class<?> findClass(String name) throws ClassNotFoundException {
-    var path = name.replace('.', '/') + ".class";
-    var replacement = replacements.resolve(path);
-    try (var file =
-        Files.exists(replacement)
-            ? Files.newInputStream(replacement)
-            : getParent().getResourceAsStream(path)) {
-      if (file == null) {
-        throw new ClassNotFoundException(name);
-      }
-      var original = file.readAllBytes();
-      var bytes = UNCOUNTED.matcher(name).matches() ? original : withProbes(original);
-      return defineClass(name, bytes, 0, bytes.length);
-    } catch (IOException unreadable) {
-      throw new ClassNotFoundException(name, unreadable);
-    }
+  protected byte[] instrument(String name, byte[] original) {
+    return UNCOUNTED.matcher(name).matches() ? original : withProbes(original);
   }
 
   private byte[] withProbes(byte[] bytes) {

@@ -7,8 +7,8 @@ public interface StripeReferences {
   StripeReferenceState stateOf(StripeKey stripe);
 
   /**
-   * Returns true if the index says that only a garbage queue references a stripe. For a pack, this
-   * reads all its references.
+   * Returns true if the index says that only a garbage queue references a stripe, whose state is
+   * {@link StripeReferenceState#REFERENCED}. For a pack, this reads all its references.
    */
   default boolean isGarbage(StripeKey stripe) {
     return false;
@@ -26,8 +26,8 @@ public interface StripeReferences {
     return switch (stateOf(stripe)) {
       case UNDECIDED -> MissingShardVerdict.UNCOMMITTED;
       case ORPHANED -> MissingShardVerdict.ORPHANED;
-      case REFERENCED, UNKNOWN ->
-          isGarbage(stripe) ? MissingShardVerdict.GARBAGE : MissingShardVerdict.LOSS;
+      case UNKNOWN -> MissingShardVerdict.LOSS;
+      case REFERENCED -> isGarbage(stripe) ? MissingShardVerdict.GARBAGE : MissingShardVerdict.LOSS;
     };
   }
 }

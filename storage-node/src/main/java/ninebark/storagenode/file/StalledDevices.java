@@ -40,8 +40,10 @@ public final class StalledDevices {
   /** A device that has responded is not probed again for this long. */
   private static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
 
-  static final String PROBE_FILE = "probe";
-  private static final int PROBE_BYTES = 4096;
+  /** The file that each probe of a folder overwrites, also that of an open disk. */
+  public static final String PROBE_FILE = "probe";
+
+  public static final int PROBE_BYTES = 4096;
 
   private static final Map<Path, Probe> PROBES = new ConcurrentHashMap<>();
 

@@ -1,5 +1,8 @@
 package ninebark.storagenode.shard;
 
+import static ninebark.storagenode.file.StalledDevices.PROBE_BYTES;
+import static ninebark.storagenode.file.StalledDevices.PROBE_FILE;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -14,6 +17,7 @@ import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
 import ninebark.storagenode.file.IoError;
+import ninebark.storagenode.file.StalledDevices;
 
 /**
  * Monitors the device of one disk: whether its folder is still the same, whether it accepts writes,
@@ -23,7 +27,7 @@ import ninebark.storagenode.file.IoError;
  */
 final class DeviceMonitor {
   /** A device that is busy with one request for this long accepts no further ones. */
-  static final Duration STALLED_AFTER = Duration.ofSeconds(10);
+  static final Duration STALLED_AFTER = StalledDevices.TIMEOUT;
 
   /** A device that does not respond for this long counts as offline. */
   static final Duration OFFLINE_AFTER = Duration.ofSeconds(30);
@@ -34,14 +38,11 @@ final class DeviceMonitor {
   /** A slow write is soon followed by a probe, which shows whether the device is still slow. */
   static final Duration SLOW_WRITE = Duration.ofSeconds(1);
 
-  static final String PROBE_FILE = "probe";
-
   private static final Duration SLOW_PROBE_INTERVAL = Duration.ofSeconds(1);
 
   /** No drive spins down sooner after a write. */
   private static final Duration AWAKE_TIME = Duration.ofMinutes(1);
 
-  private static final int PROBE_BYTES = 4096;
   private static final int RECENT_WRITE_COUNT = 4;
 
   private final DiskFiles files;

@@ -24,6 +24,7 @@ import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.StalledDevices;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -235,9 +236,9 @@ class LocalDisksTest {
     }
     await(() -> disks.status(id(1)).fault().equals(Optional.of(DiskFault.REPLACED)));
 
-    Files.deleteIfExists(drive.resolve(DeviceMonitor.PROBE_FILE));
+    Files.deleteIfExists(drive.resolve(StalledDevices.PROBE_FILE));
     var _ = disks.add(locations, "az-1", UUID::randomUUID);
-    assertThat(drive.resolve(DeviceMonitor.PROBE_FILE)).doesNotExist();
+    assertThat(drive.resolve(StalledDevices.PROBE_FILE)).doesNotExist();
 
     disks.cancelReplacement(id(1));
     await(() -> disks.disk(id(1)).isPresent());
@@ -288,7 +289,7 @@ class LocalDisksTest {
     Files.move(folder.resolve("elsewhere"), folderOf(0));
 
     await(() -> disks.disk(id(0)).isPresent());
-    assertThat(folderOf(3).resolve(DeviceMonitor.PROBE_FILE)).doesNotExist();
+    assertThat(folderOf(3).resolve(StalledDevices.PROBE_FILE)).doesNotExist();
   }
 
   @Test
