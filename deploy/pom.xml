@@ -121,7 +121,7 @@
             </goals>
             <configuration>
               <includes>
-                <include>ninebark/deploy/fixture/**</include>
+                <include>ninebark/deploy/**</include>
               </includes>
             </configuration>
           </execution>
