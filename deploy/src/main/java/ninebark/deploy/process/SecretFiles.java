@@ -186,8 +186,7 @@ final class SecretFiles {
         .flatMap(Optional::stream)
         .forEach(shares -> complete.retainAll(shares.disks()));
 
-    repairAdminKey();
-
+    var _ = attempt((_, _) -> repairAdminKey(), holders, renews, faults);
     var drives = new HashMap<UUID, String>();
     var exempt = new HashSet<UUID>();
     var tree = FailureDomains.ofServer(now.sound.stream().filter(disk -> !isInside(disk)).toList());
@@ -215,21 +214,18 @@ final class SecretFiles {
     nextReading = Deadline.after(INTERVAL);
   }
 
-  /** Without this file, the owner's commands would fail until the next start. */
-  private void repairAdminKey() {
+  /** Without this file, the owner's commands would fail until the next start. It has no shares. */
+  private Optional<SharedSecret.Verified> repairAdminKey() throws IOException {
     var file = PinnedFolder.locate(data.root().resolve(LocalServer.FILE));
     var found = PrivateFile.readIfPossible(file);
     if (found.isPresent()) {
       adminKeyText = found;
     } else if (adminKeyText.isPresent() && BadSectors.isUnreadable(file)) {
-      try {
-        // Commands find the server by its open descriptor of this file, so it is not replaced.
-        Files.writeString(file, adminKeyText.get());
-        LOG.error("{}: had a bad sector, and has been written again", file);
-      } catch (IOException failure) {
-        LOG.error("{}: has a bad sector, and cannot be written again", file, failure);
-      }
+      // Commands find the server by its open descriptor of this file, so it is not replaced.
+      Files.writeString(file, adminKeyText.get());
+      LOG.error("{}: had a bad sector, and has been written again", file);
     }
+    return Optional.empty();
   }
 
   private Optional<SharedSecret.Verified> attempt(

@@ -18,6 +18,7 @@ import ninebark.erasure.checksum.Sha256;
 import ninebark.storagenode.file.BadSectorException;
 import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PinnedFolder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -95,9 +96,10 @@ public final class PrivateFile {
     }
     if (former.isEmpty() && BadSectors.isUnreadable(file)) {
       // The drive may still read the sector some day.
+      var pinned = PinnedFolder.locate(file);
       Files.move(
-          file,
-          file.resolveSibling(file.getFileName() + ".damaged-" + randomKey().substring(0, 8)));
+          pinned,
+          pinned.resolveSibling(file.getFileName() + ".damaged-" + randomKey().substring(0, 8)));
     }
     Folders.writePrivately(file, text);
     LOG.error(
