@@ -40,7 +40,7 @@ final class CheckFork {
 
     record Unsupported() implements Outcome {}
 
-    record Failed(String reason) implements Outcome {}
+    record Failed(String reason, boolean isTimeout) implements Outcome {}
   }
 
   /** The stage of a check, and the part of it that is done. */
@@ -82,9 +82,11 @@ final class CheckFork {
       return switch (words[0]) {
         case "correct" -> ForkMessage.parse(words[1], Outcome.Correct.class);
         case "unsupported" -> new Outcome.Unsupported();
-        case "failed" -> new Outcome.Failed(watchdog.explain(words[1]));
+        case "failed" -> new Outcome.Failed(watchdog.explain(words[1]), watchdog.hasKilled());
         default ->
-            new Outcome.Failed(watchdog.explain("crashed with exit code " + process.exitValue()));
+            new Outcome.Failed(
+                watchdog.explain("crashed with exit code " + process.exitValue()),
+                watchdog.hasKilled());
       };
     } finally {
       Forks.kill(process.toHandle());

@@ -236,7 +236,7 @@ final class CodecRun {
       job.results.add(job.fork.run(forks, plan, begun));
     } catch (CoderException failed) {
       var threads = job.fork.threads() == 1 ? "" : "with " + job.fork.threads() + " threads, ";
-      job.row.outcome = new Outcome.Failed(threads + failed.getMessage());
+      job.row.outcome = new Outcome.Failed(threads + failed.getMessage(), failed.isTimeout());
     }
   }
 
@@ -246,8 +246,15 @@ final class CodecRun {
     return switch (row.outcome) {
       case Outcome.Unsupported() ->
           new CodecReport.Row(name, scheme, Status.UNSUPPORTED, "", Optional.empty(), List.of());
-      case Outcome.Failed(var reason) ->
-          new CodecReport.Row(name, scheme, Status.FAILED, reason, Optional.empty(), List.of());
+      case Outcome.Failed(var reason, boolean isTimeout) ->
+          new CodecReport.Row(
+              name,
+              scheme,
+              Status.FAILED,
+              reason,
+              Optional.empty(),
+              List.of(),
+              Optional.of(isTimeout));
       case Outcome.Correct correct ->
           new CodecReport.Row(
               name,

@@ -93,7 +93,7 @@ record TimingFork(CoderSource source, Shape shape, List<Case> cases, int threads
                         Arrays.stream(lines.get(i).split(" ", -1)).map(Long::valueOf).toList()))
             .toList();
       } catch (RunnerException failed) {
-        throw new CoderException(watchdog.explain(reason(failed)), failed);
+        throw new CoderException(watchdog.explain(reason(failed)), failed, watchdog.hasKilled());
       }
     }
   }

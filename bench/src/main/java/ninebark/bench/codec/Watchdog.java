@@ -66,6 +66,10 @@ final class Watchdog implements AutoCloseable {
     }
   }
 
+  synchronized boolean hasKilled() {
+    return hasKilled;
+  }
+
   /** Returns the step, the failure, and the most useful lines that the coder or the JVM printed. */
   synchronized String explain(String failure) {
     if (hasKilled) {

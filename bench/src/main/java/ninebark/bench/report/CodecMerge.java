@@ -64,7 +64,7 @@ final class CodecMerge {
   private static Row row(Row first, Row second) {
     // A coder that was wrong once is wrong, even if another run missed the bug. Only a timeout
     // can be the fault of the machine.
-    if (first.status() == Status.FAILED && !first.failure().contains(": hangs, ")) {
+    if (first.status() == Status.FAILED && !first.isTimeout().orElse(false)) {
       return first;
     }
     if (first.status() != Status.CORRECT || second.status() != Status.CORRECT) {

@@ -109,14 +109,30 @@ public record CodecReport(
     FAILED
   }
 
-  /** One coder with one scheme. Only a correct coder has figures. */
+  /**
+   * One coder with one scheme. Only a correct coder has figures.
+   *
+   * @param isTimeout whether a failed coder was stopped for giving no result; absent before release
+   *     0.5.0
+   */
   public record Row(
       String coder,
       String scheme,
       Status status,
       String failure,
       Optional<CodeFigures> figures,
-      List<Speed> speeds) {
+      List<Speed> speeds,
+      Optional<Boolean> isTimeout) {
+    public Row(
+        String coder,
+        String scheme,
+        Status status,
+        String failure,
+        Optional<CodeFigures> figures,
+        List<Speed> speeds) {
+      this(coder, scheme, status, failure, figures, speeds, Optional.empty());
+    }
+
     /** Returns the name that papers use: the scheme, unless the coder has a family of its own. */
     String code() {
       return switch (coder) {

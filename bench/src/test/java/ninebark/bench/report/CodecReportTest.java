@@ -330,6 +330,21 @@ class CodecReportTest {
   }
 
   @Test
+  void a_merge_forgets_a_timeout_however_it_is_worded() throws IOException {
+    var late =
+        report(
+            new Row(
+                CODER,
+                "RS(6,2)",
+                Status.FAILED,
+                "late",
+                Optional.empty(),
+                List.of(),
+                Optional.of(true)));
+    assertThat(CodecMerge.of(late, around(12)).rows()).isEqualTo(around(12).rows());
+  }
+
+  @Test
   void runs_of_other_processors_or_of_other_versions_of_a_coder_are_not_merged() {
     assertThatThrownBy(() -> CodecMerge.of(around(10), report(SCHEME, Map.of(), "other")))
         .hasMessageContaining("expected the processor of the others");

@@ -55,6 +55,8 @@ public final class S3Client implements AutoCloseable {
   /** In XML, or in JSON as in MinIO's admin API. */
   private static final Pattern CODE = Pattern.compile("<Code>([^<]+)|\"Code\":\"([^\"]+)");
 
+  private static final Pattern REQUESTED_CLASS = Pattern.compile("<StorageClassRequested>([^<]+)");
+
   private static final Pattern MESSAGE = Pattern.compile("<Message>([^<]+)|\"Message\":\"([^\"]+)");
 
   private final URI endpoint;
@@ -101,14 +103,21 @@ public final class S3Client implements AutoCloseable {
     private final int status;
     private final String code;
     private final String reason;
+    private final String requestedClass;
 
     private RequestRefusedException(
-        S3Client client, int status, String message, String code, String reason) {
+        S3Client client,
+        int status,
+        String message,
+        String code,
+        String reason,
+        String requestedClass) {
       super(message);
       this.client = client;
       this.status = status;
       this.code = code;
       this.reason = reason;
+      this.requestedClass = requestedClass;
     }
 
     /** Returns true if this client sent the request. */
@@ -123,6 +132,11 @@ public final class S3Client implements AutoCloseable {
     /** Returns the code, such as {@code NoSuchKey}; empty if there is none. */
     public String code() {
       return code;
+    }
+
+    /** Returns the storage class that the store lacks; empty after other errors. */
+    public String requestedClass() {
+      return requestedClass;
     }
 
     /** Returns the store's words. */
@@ -379,7 +393,8 @@ public final class S3Client implements AutoCloseable {
                 code.map(text -> " " + text).orElse(""),
                 message.map(text -> ": " + text).orElse("")),
         code.orElse(""),
-        message.or(() -> code).orElse("status " + status));
+        message.or(() -> code).orElse("status " + status),
+        field(REQUESTED_CLASS, document, 100).map(S3Client::unescaped).orElse(""));
   }
 
   @Override

@@ -14,7 +14,10 @@ import ninebark.storagenode.task.PeerUnreachableException;
 final class DiskErrors {
   private static final int MAX_TEXT_CHARS = 1000;
 
-  /** The end of a node's reply to a request that its release does not know. */
+  /**
+   * The end of a node's reply to a request that its release does not know. Released nodes send no
+   * other sign of that, so this text is part of the protocol and must never be reworded.
+   */
   static final String UNKNOWN_REQUEST = ": upgrade this node";
 
   private DiskErrors() {}

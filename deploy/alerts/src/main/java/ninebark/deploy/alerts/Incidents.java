@@ -1,6 +1,5 @@
 package ninebark.deploy.alerts;
 
-import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -62,12 +61,6 @@ final class Incidents {
 
   private List<Finding> findings = List.of();
   private Map<String, String> incarnations = Map.of();
-
-  /**
-   * Matches the part that a stored headline names. This only shortens the title of an all-clear.
-   */
-  private static final Pattern PART =
-      Pattern.compile("^((?:disk|machine|node|gateway|AZ|index replica) \\S+)");
 
   private record Mark(String topic, String name) {}
 
@@ -325,12 +318,9 @@ final class Incidents {
   }
 
   /** Says what has become of the failed disks, or else which problem has ended. */
-  private String outcome(String topic, Incident ended) {
+  private String outcome(Incident ended) {
     if (ended.incarnations().isEmpty() || incarnations.isEmpty()) {
-      var part = PART.matcher(ended.headline());
-      return topic.equals(AlertRule.FAULTS) && part.find()
-          ? part.group() + " needs no more attention"
-          : "it is no longer true that " + ended.headline();
+      return "it is no longer true that " + ended.headline();
     }
     var outcomes = new ArrayList<String>();
     new TreeMap<>(ended.incarnations())
@@ -359,12 +349,7 @@ final class Incidents {
     }
     open.values().forEach(other -> text.append("\n\nStill open: ").append(other.headline()));
     return Alert.of(
-        Alert.Type.RESOLVED,
-        Finding.Level.OK,
-        machine,
-        now,
-        outcome(topic, ended),
-        text.toString());
+        Alert.Type.RESOLVED, Finding.Level.OK, machine, now, outcome(ended), text.toString());
   }
 
   /** Returns causes before their consequences. */

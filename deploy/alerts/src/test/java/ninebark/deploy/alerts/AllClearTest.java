@@ -72,7 +72,8 @@ class AllClearTest {
          "witnesses": {"a": ["faults"]}}""";
     open = Map.of("faults", AdminJson.read(stored, AlertState.Incident.class));
     run(Map.of("/mnt/d4", "new"));
-    assertThat(sent.getLast().title()).endsWith("RESOLVED: disk /mnt/d4 needs no more attention");
+    assertThat(sent.getLast().title())
+        .endsWith("RESOLVED: it is no longer true that disk /mnt/d4 is offline");
   }
 
   private void openInPreviousRelease(String topic, String mark) {

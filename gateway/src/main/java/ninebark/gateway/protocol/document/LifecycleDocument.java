@@ -479,11 +479,4 @@ public record LifecycleDocument(SmallObjects smallObjects, String xml) {
         name,
         value);
   }
-
-  /**
-   * Returns the message for a rule with a class that the store lacks. A migration recognizes it.
-   */
-  public static String unavailable(String storageClass) {
-    return "This store does not provide the storage class '" + storageClass + "'.";
-  }
 }

@@ -12,10 +12,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.client.S3Client;
+import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
-import ninebark.gateway.protocol.document.LifecycleDocument;
 import ninebark.gateway.protocol.document.PublicAccessBlock;
 import ninebark.gateway.protocol.request.MigrationHeader;
 
@@ -265,7 +266,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
       put(place, document);
       return Optional.empty();
     } catch (S3Client.RequestRefusedException refused) {
-      if (publicPolicies != PublicPolicies.OMIT && isBlocked(refused)) {
+      if (publicPolicies != PublicPolicies.OMIT && isBlocked(place, refused, document)) {
         var block =
             publicPolicies == PublicPolicies.PUBLISH
                 ? PublicAccessBlock.NONE
@@ -301,7 +302,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
       } catch (S3Client.RequestRefusedException refused) {
         lacking.add(
             RuleTransitions.classes(rules).stream()
-                .filter(name -> refused.reason().startsWith(LifecycleDocument.unavailable(name)))
+                .filter(refused.requestedClass()::equals)
                 .findFirst()
                 .orElseThrow(() -> refused));
       }
@@ -337,13 +338,24 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
           PUBLIC_ACCESS_BLOCK,
           WEBSITE,
           LIFECYCLE ->
-          isBlocked(refused)
+          isBlocked(place, refused, document)
               ? "if everyone may read it: " + again(from) + " --public"
               : "set one that this store accepts, with aws s3api";
     };
   }
 
-  private static boolean isBlocked(S3Client.RequestRefusedException refused) {
-    return refused.reason().contains("BlockPublicPolicy");
+  /**
+   * Returns true if the new store has refused a public policy, as the block of a new bucket does.
+   */
+  private static boolean isBlocked(
+      Place place, S3Client.RequestRefusedException refused, String document) {
+    if (place.setting() != BucketSetting.POLICY || refused.status() != 403) {
+      return false;
+    }
+    try {
+      return Policy.KIND.parser().apply(document).isPublic();
+    } catch (S3Exception _) {
+      return false;
+    }
   }
 }

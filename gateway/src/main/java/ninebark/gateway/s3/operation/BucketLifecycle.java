@@ -56,9 +56,11 @@ record BucketLifecycle(Backend backend) {
   private void requireClass(String name) {
     var classes = backend.storageClasses();
     if (!(classes.including(name).get(name) instanceof StorageClasses.StorageClass.Available)) {
-      throw S3Error.INVALID_STORAGE_CLASS.because(
-          LifecycleDocument.unavailable(name)
-              + classes.refusal(name).map(reason -> " " + reason).orElse(""));
+      throw S3Error.INVALID_STORAGE_CLASS
+          .because(
+              "This store does not provide the storage class '%s'.".formatted(name)
+                  + classes.refusal(name).map(reason -> " " + reason).orElse(""))
+          .with("StorageClassRequested", name);
     }
   }
 }
