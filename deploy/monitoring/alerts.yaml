@@ -4,7 +4,11 @@ groups:
   - name: ninebark
     rules:
       - alert: NinebarkProcessDown
-        expr: up{job=~"ninebark.*"} == 0
+        # A stopped process exports nothing, so its last metrics tell which machine it is.
+        expr: >-
+          up{job=~"ninebark.*"} == 0 unless on (job, instance) (
+            max_over_time(ninebark_member[7d]) and on (job, machine) ninebark_status_maintenance == 1
+          )
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -51,6 +55,7 @@ groups:
         expr: >-
           min by (job, scheme) (ninebark_status_remaining_redundancy{job=~"ninebark.*"}) == 1
           and max by (job, scheme) (ninebark_status_missing_shards) > 0
+          unless on (job) ninebark_status_maintenance == 1
         for: 30m
         labels: {severity: warning}
         annotations:
@@ -119,7 +124,9 @@ groups:
             Write new files to the same place; no restart is needed. 'ninebark cert --help' shows how to issue one.
 
       - alert: NinebarkIndexReplicaOffline
-        expr: min by (job, replica) (ninebark_status_replica_online{job=~"ninebark.*"}) == 0
+        expr: >-
+          min by (job, replica) (ninebark_status_replica_online{job=~"ninebark.*"}) == 0
+          unless on (job, replica) label_replace(ninebark_status_maintenance == 1, "replica", "$1", "machine", "(.*)")
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -139,7 +146,9 @@ groups:
             Run 'ninebark diagnose', and report the bug with that file.
 
       - alert: NinebarkWorkerFails
-        expr: max by (job, worker) (ninebark_worker_failing_seconds{job=~"ninebark.*"}) > 600
+        expr: >-
+          max by (job, worker) (ninebark_worker_failing_seconds{job=~"ninebark.*"}) > 600
+          unless on (job) ninebark_status_disk_state{state="maintenance"}
         labels: {severity: warning}
         annotations:
           summary: "The background worker {{ $labels.worker }} of {{ $labels.job }} has failed for {{ $value | humanizeDuration }}"
@@ -150,6 +159,7 @@ groups:
       - alert: NinebarkWorkerLate
         expr: >-
           max by (job, worker) (ninebark_worker_backlog_seconds{job=~"ninebark.*"} and ninebark_worker_late == 1)
+          unless on (job) ninebark_status_disk_state{state="maintenance"}
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -236,6 +246,7 @@ groups:
         expr: >-
           time() - max by (job, disk) (ninebark_scrub_oldest_verification_timestamp_seconds{job=~"ninebark.*"})
           > 2 * max by (job, disk) (ninebark_scrub_interval_seconds)
+          unless on (job, disk) ninebark_status_disk_state{state="maintenance"}
         for: 1h
         labels: {severity: warning}
         annotations:

@@ -294,6 +294,8 @@ classes:
 cluster:
   # A new machine without 'disks': number of folders in its data folder that serve as disks. They share one drive.
   disk-count: 4
+  # The rack of this machine. The shards of an AZ are spread over its racks. With null, a member keeps the rack that it has.
+  rack: null
   # Gateway: a partition of the index with more rows or requests for half a minute is split. So many requests are what its
   # leader should serve.
   partition-limits: {max-bytes: 20GiB, max-requests-per-second: 10000}

@@ -88,3 +88,30 @@ tests:
           - {labels: '{alertname="NinebarkReplicationIncomplete", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkReplicationUnverified", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkQuotaAlmostUsed", job="ninebark-bad"}', value: 1}
+
+  - name: a maintenance explains the absence of its own machine, until it ends
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ninebark", instance="host-a"}', values: "1 0x90"}
+      - {series: 'up{job="ninebark", instance="host-b"}', values: "1 0x90"}
+      - {series: 'ninebark_member{job="ninebark", instance="host-a", machine="a"}', values: "1 stale"}
+      - {series: 'ninebark_member{job="ninebark", instance="host-b", machine="b"}', values: "1 stale"}
+      - {series: 'ninebark_status_maintenance{job="ninebark", instance="host-c", machine="a"}', values: "1x50 0x40"}
+      - {series: 'ninebark_status_maintenance{job="ninebark", instance="host-c", machine="b"}', values: "0x90"}
+      - {series: 'ninebark_status_disk_state{job="ninebark", name="a:/d1", disk="1", state="maintenance"}', values: "1x50 stale"}
+      - {series: 'ninebark_status_replica_online{job="ninebark", replica="a"}', values: "0x90"}
+      - {series: 'ninebark_status_remaining_redundancy{job="ninebark", scheme="RS(7,5)"}', values: "1x90"}
+      - {series: 'ninebark_status_missing_shards{job="ninebark", scheme="RS(7,5)"}', values: "4x90"}
+      - {series: 'ninebark_worker_failing_seconds{job="ninebark", worker="scrub"}', values: "0+60x90"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - {labels: '{alertname="NinebarkProcessDown", instance="host-b"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="NinebarkProcessDown"}', value: 2}
+          - {labels: '{alertname="NinebarkIndexReplicaOffline"}', value: 1}
+          - {labels: '{alertname="NinebarkRedundancyLow"}', value: 1}
+          - {labels: '{alertname="NinebarkWorkerFails"}', value: 1}

@@ -80,7 +80,7 @@ import picocli.CommandLine.Spec;
           + " metrics.token",
       "  NINEBARK_CLUSTER_SECRET                    lets the machines of --peers form a cluster;",
       "                                             or its file in NINEBARK_CLUSTER_SECRET_FILE",
-      "  NINEBARK_JOIN, NINEBARK_NAME, NINEBARK_AZ, NINEBARK_ROLES, NINEBARK_PEERS, NINEBARK_CLUSTER_ADDRESS",
+      "  NINEBARK_JOIN, NINEBARK_NAME, NINEBARK_AZ, NINEBARK_RACK, NINEBARK_ROLES, NINEBARK_PEERS, NINEBARK_CLUSTER_ADDRESS",
       "                                             instead of the options with these names",
       "  NINEBARK_JAVA_OPTS                         more flags for the JVM",
       "",
@@ -199,6 +199,13 @@ final class ServerCommand implements Callable<Integer> {
   private Optional<String> az = Optional.empty();
 
   @Option(
+      names = "--rack",
+      paramLabel = "NAME",
+      description =
+          "Rack of this machine within its zone, whose shards are spread over its racks. A later start may change it (default: each machine is a rack of its own).")
+  private Optional<String> rack = Optional.empty();
+
+  @Option(
       names = "--cluster-address",
       paramLabel = "HOST[:PORT]",
       description =
@@ -279,6 +286,7 @@ final class ServerCommand implements Callable<Integer> {
     var variables = new HashMap<>(environment);
     token.ifPresent(value -> variables.put(JoinOptions.TOKEN_VARIABLE, value));
     az.ifPresent(value -> variables.put(JoinOptions.AZ_VARIABLE, value));
+    rack.ifPresent(value -> variables.put(JoinOptions.RACK_VARIABLE, value));
     clusterAddress.ifPresent(value -> variables.put(JoinOptions.ADDRESS_VARIABLE, value));
     peers.ifPresent(value -> variables.put(JoinOptions.PEERS_VARIABLE, value));
     roles.ifPresent(value -> variables.put(JoinOptions.ROLES_VARIABLE, value));

@@ -80,6 +80,10 @@ public record DiskLocation(
     return new DiskLocation(disk, newNode, newNode, newAz, weight, deviceClass, incarnation, drive);
   }
 
+  public DiskLocation inRack(String newRack) {
+    return new DiskLocation(disk, node, newRack, az, weight, deviceClass, incarnation, drive);
+  }
+
   public DiskLocation withWeight(long newWeight) {
     return new DiskLocation(disk, node, rack, az, newWeight, deviceClass, incarnation, drive);
   }

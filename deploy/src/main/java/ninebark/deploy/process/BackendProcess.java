@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import ninebark.deploy.membership.Admission;
+import ninebark.deploy.membership.MemberState;
 import ninebark.deploy.membership.MemberSurvey;
 import ninebark.deploy.membership.VoterUpkeep;
 import ninebark.deploy.setup.config.AvailableMemory;
@@ -97,6 +98,7 @@ public final class BackendProcess implements ServerProcess {
             UnaryOperator.identity());
     resources.add(() -> admin.close(Duration.ZERO));
     voter.ifPresent(VoterUpkeep::start);
+    MemberState.announce(place.memberServer(), /* isChanging= */ false);
   }
 
   /** A replica that founds a cluster also creates the keys of the root account for the gateways. */
@@ -182,6 +184,7 @@ public final class BackendProcess implements ServerProcess {
 
   @Override
   public void close() {
+    MemberState.announce(place.memberServer(), /* isChanging= */ true);
     backend.ifPresent(MemberBackend::resign);
     backend.ifPresent(MemberBackend::beginClosing);
     inputs.resources().close();

@@ -20,6 +20,12 @@ final class ProcessMetrics {
       // The nodes and AZs of a single server are only names, which would mislead its operator.
       meters.config().meterFilter(MeterFilter.ignoreTags("node", "az"));
     }
+    if (place instanceof StorePlace.InCluster) {
+      Gauge.builder("ninebark.member", () -> 1)
+          .description("1, with the name of this member of a cluster as a label")
+          .tag("machine", place.name())
+          .register(meters);
+    }
     new JvmMemoryMetrics().bindTo(meters);
     new ProcessorMetrics().bindTo(meters);
     new FileDescriptorMetrics().bindTo(meters);

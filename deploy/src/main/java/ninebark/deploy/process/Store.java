@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 import ninebark.deploy.alerts.Alerter;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.membership.Machine;
+import ninebark.deploy.membership.MemberState;
 import ninebark.deploy.membership.MemberSurvey;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.Profile;
@@ -263,6 +264,7 @@ public final class Store implements ServerProcess {
   private void withdraw() {
     var notice =
         Deadline.after(Collections.min(List.of(admin.readiness.beginStopping(), drainTimeout)));
+    MemberState.announce(data.memberServer, /* isChanging= */ true);
     s3.gateway.endKeepAlive();
     try {
       var _ = Thread.startVirtualThread(admin.workers::releaseLease).join(RELEASE_TIMEOUT);

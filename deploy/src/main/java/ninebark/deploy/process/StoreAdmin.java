@@ -33,6 +33,7 @@ import ninebark.deploy.admin.lifecycle.NextAction;
 import ninebark.deploy.admin.lifecycle.ReencodingEndpoints;
 import ninebark.deploy.admin.lifecycle.StorageCosts;
 import ninebark.deploy.admin.lifecycle.UploadsEndpoints;
+import ninebark.deploy.admin.maintenance.MaintenanceEndpoints;
 import ninebark.deploy.admin.migrate.OriginEndpoints;
 import ninebark.deploy.admin.node.MachineEndpoints;
 import ninebark.deploy.admin.quota.QuotaEndpoints;
@@ -58,6 +59,7 @@ import ninebark.deploy.membership.Machines;
 import ninebark.deploy.membership.MapChanges;
 import ninebark.deploy.membership.MapUpkeep;
 import ninebark.deploy.membership.Member;
+import ninebark.deploy.membership.MemberState;
 import ninebark.deploy.membership.MemberSurvey;
 import ninebark.deploy.membership.VoterSurvey;
 import ninebark.deploy.membership.VoterUpkeep;
@@ -187,6 +189,10 @@ final class StoreAdmin {
                                 data.index, all.group().id(), all::voters, data.time::isClockRight),
                             workers.isBackgroundLeader,
                             meters)));
+    if (members.isPresent()) {
+      // Before the first status, which would otherwise report the machines that are away.
+      workers.maintenance.refresh();
+    }
     status = resources.add(statusCollector());
     resources.add(alerter);
     space = spaceCollector();
@@ -230,6 +236,7 @@ final class StoreAdmin {
             new JoinReview(planning(), data.map),
             members.map(Admission.Cluster.class::cast));
     data.memberServer.admitWith(new Admission(data.keys, Optional.of(running)));
+    MemberState.announce(data.memberServer, /* isChanging= */ false);
   }
 
   /** The status of a single server takes its index for working, even if that drive hangs. */
@@ -273,13 +280,23 @@ final class StoreAdmin {
         present ->
             present.status(
                 data.member().orElseThrow().peers(),
-                data.cluster().orElseThrow().missingMirrorCount()));
+                data.cluster().orElseThrow().missingMirrorCount(),
+                workers.maintenance.ends()));
   }
 
   private Map<DiskId, String> diskNames() {
     return data.map.get().disks().stream()
         .collect(
             Collectors.toMap(DiskLocation::disk, place -> place.name(data.server().isPresent())));
+  }
+
+  private MaintenanceEndpoints maintenance() {
+    return new MaintenanceEndpoints(
+        workers.maintenance,
+        status,
+        () -> machines().roster(workers.maintenance.ends()),
+        () -> data.member().map(member -> MemberState.notServing(member.file())).orElse(Set.of()),
+        data.member().map(member -> member.self().name()).orElse(""));
   }
 
   private Machines machines() {
@@ -324,6 +341,7 @@ final class StoreAdmin {
             .orElse(disks));
     endpoints.putAll(MachineEndpoints.removalOfStolen(disks, members, backup::local));
     endpoints.putAll(MachineEndpoints.members(members));
+    endpoints.putAll(maintenance().endpoints());
     Supplier<ClassOrder> order = workers.transitions::classOrder;
     var next = new NextAction(data.index, workers.rules, order, config.lifecycle().day(), clock);
     endpoints.putAll(
@@ -467,6 +485,7 @@ final class StoreAdmin {
             data.index::stall,
             this::slowParts,
             this::memberStatus,
+            workers.maintenance,
             () -> data.mirrors().map(IndexMirrors::state).orElse(IndexMirrors.State.COMPLETE),
             data::folderStatus,
             data.index,

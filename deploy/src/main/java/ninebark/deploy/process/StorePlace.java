@@ -8,6 +8,7 @@ import ninebark.deploy.membership.Joining;
 import ninebark.deploy.membership.LastMember;
 import ninebark.deploy.membership.Member;
 import ninebark.deploy.membership.MemberServer;
+import ninebark.deploy.membership.MemberState;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
@@ -54,6 +55,7 @@ sealed interface StorePlace {
     var server =
         resources.add(
             new MemberServer(folder, config, growing.options(), clock, growing.restart()));
+    MemberState.announce(server, /* isChanging= */ true);
     if (membership.isEmpty()) {
       return new SingleServer(folder, server);
     }
@@ -65,7 +67,7 @@ sealed interface StorePlace {
             new Member(
                 folder,
                 config,
-                growing.options(),
+                growing.options().withDefaultRack(config.cluster().rack()),
                 membership.get(),
                 server,
                 ends,

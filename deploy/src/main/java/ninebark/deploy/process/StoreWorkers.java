@@ -33,6 +33,7 @@ import ninebark.lifecycle.rules.AbandonedUploads;
 import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.lifecycle.rules.TransitionWorker;
 import ninebark.metadata.Content;
+import ninebark.metadata.Maintenance;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.lease.BackgroundLeader;
@@ -45,6 +46,7 @@ import ninebark.scrubber.rebalance.Rebalancer;
 import ninebark.scrubber.rebalance.StripeRebalancer;
 import ninebark.scrubber.scrub.ScrubbedStore;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.planner.StorePlanner;
@@ -73,6 +75,7 @@ final class StoreWorkers {
   final BooleanSupplier isBackgroundLeader;
   final ClientTraffic traffic = new ClientTraffic();
   final Scrubber scrubber;
+  final Maintenance maintenance;
   final DiskFailover diskFailover;
   private final FailingDrives failingDrives;
   final Rebalancer rebalancer;
@@ -102,11 +105,13 @@ final class StoreWorkers {
     lease = host.isInCluster() ? Optional.of(backgroundLeader()) : Optional.empty();
     isBackgroundLeader = () -> lease.isEmpty() || lease.get().isHeld();
     scrubber = resources.add(scrubber(), host.indexFolder());
+    maintenance = new Maintenance(core.index(), clock);
     diskFailover = resources.add(diskFailover());
     // Before the first status is requested.
     diskFailover.noteDisks();
     failingDrives = resources.add(failingDrives());
     rebalancer = resources.add(rebalancer());
+    rebalancer.pauseWhile(this::areMovesPaused);
 
     snapshots =
         host.replica().map(present -> resources.add(snapshots(present), host.indexFolder()));
@@ -256,6 +261,7 @@ final class StoreWorkers {
         isBackgroundLeader,
         host.onMap(),
         () -> scrubber.check().request(),
+        maintenance,
         config.repair(),
         config.rebalance().internal().pollInterval());
   }
@@ -292,10 +298,18 @@ final class StoreWorkers {
         stripes,
         this::areDisksNeeded,
         scrubber.repair()::reportDamage,
-        isBackgroundLeader,
+        () -> isBackgroundLeader.getAsBoolean() && maintenance.ends().isEmpty(),
         core.creationTimes(),
         config.rebalance(),
         meters);
+  }
+
+  /** No data moves during a maintenance, unless it must leave a drive that is about to fail. */
+  private boolean areMovesPaused() {
+    return !maintenance.ends().isEmpty()
+        && core.map().get().draining().stream()
+            .flatMap(disk -> core.disks().status(disk).errors().stream())
+            .noneMatch(errors -> errors.trend() == DriveErrors.Trend.FAILING);
   }
 
   /** Returns true if clients or urgent repairs need the disks more than rebalancing does. */

@@ -146,6 +146,7 @@ class JoiningTest {
         Optional.of(own),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Set.of(),
         false);
   }
@@ -157,6 +158,7 @@ class JoiningTest {
         Optional.of(secret),
         List.of(peers),
         Optional.of(own),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Set.of(),
@@ -491,7 +493,15 @@ class JoiningTest {
     return join(
         name,
         new JoinOptions(
-            Optional.of(token), none, List.of(), Optional.empty(), none, none, Set.of(), true));
+            Optional.of(token),
+            none,
+            List.of(),
+            Optional.empty(),
+            none,
+            none,
+            none,
+            Set.of(),
+            true));
   }
 
   @Test

@@ -15,6 +15,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.Maintenance;
 import ninebark.scrubber.repair.RepairConfig;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskFault;
@@ -40,6 +41,9 @@ import org.slf4j.LoggerFactory;
  * may be what went offline. All gateways compute the same plan, and the index accepts the first.
  * Only the background leader marks disks as failed and takes back those that return.
  *
+ * <p>The grace time of a machine in {@link Maintenance} begins only when that ends, or when another
+ * fault puts its data in danger.
+ *
  * <p>Threads: a virtual thread of its own.
  */
 public final class DiskFailover implements Worker.Owner, AutoCloseable {
@@ -58,6 +62,7 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
   private final BooleanSupplier isBackgroundLeader;
   private final Consumer<ClusterMap> mapListener;
   private final Runnable disksReturned;
+  private final Maintenance maintenance;
   private final RepairConfig losses;
   private final Duration pollInterval;
   private final BackgroundLoop loop;
@@ -71,7 +76,7 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
    */
   private final Map<DiskId, Long> graceSinceNanos = new ConcurrentHashMap<>();
 
-  /** The offline disks that only an operator may give up, as of the last update. */
+  /** The offline disks whose grace time does not run, as of the last update. */
   private volatile Set<DiskId> awaited = Set.of();
 
   private boolean begun;
@@ -94,6 +99,7 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
       BooleanSupplier isBackgroundLeader,
       Consumer<ClusterMap> mapListener,
       Runnable disksReturned,
+      Maintenance maintenance,
       RepairConfig losses,
       Duration pollInterval) {
     this.map = map;
@@ -103,6 +109,7 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
     this.isBackgroundLeader = isBackgroundLeader;
     this.mapListener = mapListener;
     this.disksReturned = disksReturned;
+    this.maintenance = maintenance;
     this.losses = losses;
     this.pollInterval = pollInterval;
     loop = new BackgroundLoop("disk failover", Cost.CONSTANT, pollInterval, this::runOnce);
@@ -132,15 +139,12 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
     var now = map.get();
     mapListener.accept(now);
     var offline = offline(now);
-    var away = new HashSet<>(graceSinceNanos.keySet());
-    away.removeAll(now.failed());
+    var away = away(now);
     if (!away.isEmpty()) {
       // The store stays awake until these disks are back or given up.
       map.activity().noteDemand();
     }
-    awaited = FailedDisks.awaited(now, away, losses.networkFaultPercent());
-    // Such disks return one after the other, and the last ones must not be overdue at that moment.
-    awaited.forEach(disk -> graceSinceNanos.put(disk, System.nanoTime()));
+    postponeAwaited(now, away);
     if (noRecentOutage(offline) && !offline.isEmpty() && handoffDisks(now, offline).isPresent()) {
       change("handoff disks are assigned", current -> plan(handoffDisks(current, offline)));
     }
@@ -150,6 +154,33 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
         change("other disks take over the data of failed ones", this::replaced);
       }
     }
+  }
+
+  /** Restarts the grace time of the disks that are expected back. */
+  private void postponeAwaited(ClusterMap now, Set<DiskId> away) {
+    var marked = maintenance.ends().keySet();
+    // A drive that fails in a running machine is not explained by the maintenance.
+    Predicate<DiskId> isPlanned =
+        disk ->
+            now.location(disk).filter(place -> marked.contains(place.node())).isPresent()
+                && faults.apply(disk).isEmpty();
+    var unplanned = away.stream().filter(isPlanned.negate()).collect(Collectors.toSet());
+    // Stopped machines are no sign of a network fault, so they delay the repair of no other disk.
+    var expected = new HashSet<>(FailedDisks.awaited(now, unplanned, losses.networkFaultPercent()));
+    if (unplanned.size() < away.size()) {
+      var together = FailedDisks.awaited(now, away, losses.networkFaultPercent());
+      var offline = offlineSinceNanos.keySet();
+      away.stream()
+          .filter(isPlanned)
+          .filter(
+              disk ->
+                  together.contains(disk)
+                      || !FailedDisks.isNeededNow(now, disk, offline, isPlanned))
+          .forEach(expected::add);
+    }
+    // Such disks return one after the other, and the last ones must not be overdue at that moment.
+    expected.forEach(disk -> graceSinceNanos.put(disk, System.nanoTime()));
+    awaited = expected;
   }
 
   /** Records in the map which disks were replaced, so that nothing is expected on them. */
@@ -216,14 +247,32 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
       change("failed disks are back", current -> FailedDisks.markRecovered(current, back));
       disksReturned.run();
     }
-    Map<DiskId, Duration> failing = new HashMap<>();
-    graceSinceNanos.forEach(
-        (disk, since) -> failing.put(disk, Duration.ofNanos(System.nanoTime() - since)));
-    var lost = FailedDisks.overdue(now, failing, this::grace, losses.networkFaultPercent());
+    if (overdue(now).isEmpty()) {
+      return;
+    }
+    // A maintenance may have begun a moment ago.
+    maintenance.refresh();
+    postponeAwaited(now, away(now));
+    var lost = overdue(now);
     if (!lost.isEmpty()) {
       LOG.warn("disks {} are offline for too long and count as failed", lost);
       change("disks have failed", current -> FailedDisks.markFailed(current, lost));
     }
+  }
+
+  /** Returns the offline disks that are not given up yet. */
+  private Set<DiskId> away(ClusterMap now) {
+    var away = new HashSet<>(graceSinceNanos.keySet());
+    away.removeAll(now.failed());
+    return away;
+  }
+
+  private Set<DiskId> overdue(ClusterMap now) {
+    Map<DiskId, Duration> failing = new HashMap<>();
+    graceSinceNanos.forEach(
+        (disk, since) -> failing.put(disk, Duration.ofNanos(System.nanoTime() - since)));
+    failing.keySet().removeAll(awaited);
+    return FailedDisks.overdue(now, failing, this::grace, losses.networkFaultPercent());
   }
 
   /**

@@ -87,6 +87,8 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
 
   private final Map<GroupId, String> waiting = new ConcurrentHashMap<>();
 
+  private volatile BooleanSupplier isPaused = () -> false;
+
   /** The reasons for which moves still wait. One group may have several. */
   private final Set<String> loggedReasons = new HashSet<>();
 
@@ -138,6 +140,11 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
 
   public void start() {
     loop.start(map.activity());
+  }
+
+  /** Begins no further move while a condition holds. Running moves and handoffs still end. */
+  public void pauseWhile(BooleanSupplier condition) {
+    isPaused = condition;
   }
 
   public Status status() {
@@ -193,6 +200,9 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
       change(current -> ended(current, completed));
       // The same move may begin again, and then waits again.
       empty.keySet().removeAll(completed);
+    }
+    if (isPaused.getAsBoolean()) {
+      return;
     }
     // Moves that only wait for their end do not use the disks.
     int atOnce =

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.Maintenance;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.MemoryDisk;
@@ -53,6 +55,7 @@ class LossHistoryTest {
               () -> true,
               _ -> {},
               () -> {},
+              new Maintenance(store.index, Instant::now),
               RepairConfig.DEFAULT,
               Duration.ZERO);
       rebalancer =

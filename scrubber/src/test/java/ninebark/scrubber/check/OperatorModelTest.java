@@ -25,6 +25,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.ETag;
+import ninebark.metadata.Maintenance;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
@@ -160,6 +161,7 @@ class OperatorModelTest {
               () -> store.leads(this),
               _ -> {},
               () -> {},
+              new Maintenance(store.index, Instant::now),
               store.repairConfig,
               Duration.ofNanos(1));
       var damage =

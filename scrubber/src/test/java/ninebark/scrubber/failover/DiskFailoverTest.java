@@ -10,6 +10,7 @@ import java.util.Random;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.Command;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.Maintenance;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.repair.RepairConfig;
@@ -37,6 +38,7 @@ class DiskFailoverTest {
             () -> true,
             _ -> {},
             () -> {},
+            new Maintenance(index, Instant::now),
             RepairConfig.DEFAULT.withGrace(Duration.ZERO),
             Duration.ZERO);
 

@@ -19,6 +19,7 @@ import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.Command;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.Maintenance;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
@@ -67,6 +68,7 @@ class RebalancerTest {
             () -> true,
             _ -> {},
             () -> {},
+            new Maintenance(index, Instant::now),
             RepairConfig.DEFAULT,
             Duration.ZERO);
     restart();

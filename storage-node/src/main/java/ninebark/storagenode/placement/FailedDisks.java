@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ninebark.erasure.ShardSet;
 import ninebark.storagenode.ClusterMap;
@@ -121,6 +122,37 @@ public final class FailedDisks {
     var others = new HashSet<>(offline);
     others.removeAll(awaited);
     return mayReturnTogether(map, others, eventPercent) ? Set.copyOf(offline) : awaited;
+  }
+
+  /**
+   * Returns true if a fault outside a maintenance has used up the redundancy of a stripe. A
+   * maintenance that uses it up alone is a risk that its operator has accepted.
+   *
+   * @param lost the positions that the stripe lacks
+   */
+  public static boolean isEndangered(
+      PlacementGroup group, ShardSet lost, Predicate<DiskId> isInMaintenance) {
+    return lost.size() >= group.scheme().m()
+        && lost.stream()
+            .anyMatch(shard -> group.disksOf(shard).stream().noneMatch(isInMaintenance));
+  }
+
+  /**
+   * Returns true if a disk in maintenance must be treated like any other offline disk, because it
+   * has shards of a group that is {@linkplain #isEndangered endangered}.
+   */
+  public static boolean isNeededNow(
+      ClusterMap map, DiskId disk, Set<DiskId> offline, Predicate<DiskId> isInMaintenance) {
+    for (var group : map.groupsUsing(disk)) {
+      var lost = group.missing().unverifiedShards();
+      for (int shard = 0; shard < group.disks().size(); shard++) {
+        lost = offline.contains(group.disks().get(shard)) ? lost.with(shard) : lost;
+      }
+      if (isEndangered(group, lost, isInMaintenance)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns true if some scheme cannot survive the loss of an AZ on the other AZs alone. */

@@ -33,6 +33,7 @@ import ninebark.storagenode.trust.ProcessRole;
  *     cluster if all are empty. A member looks there for members that have moved
  * @param address by which the other machines reach this machine; empty to find it
  * @param az empty to make the machine an AZ of its own
+ * @param rack empty to keep the rack of a member, and otherwise to be a rack of its own
  * @param name empty to name the machine like its host
  * @param roles none for those of the invitation or of the member, and otherwise for all
  * @param rejoins true if a member gives up its copy of the list. With a token, it takes that of the
@@ -45,6 +46,7 @@ public record JoinOptions(
     List<InetSocketAddress> peers,
     Optional<InetSocketAddress> address,
     Optional<String> az,
+    Optional<String> rack,
     Optional<String> name,
     Set<ProcessRole> roles,
     boolean rejoins) {
@@ -56,6 +58,7 @@ public record JoinOptions(
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
+          Optional.empty(),
           Set.of(),
           false);
 
@@ -64,6 +67,7 @@ public record JoinOptions(
   public static final String PEERS_VARIABLE = "NINEBARK_PEERS";
   public static final String ADDRESS_VARIABLE = "NINEBARK_CLUSTER_ADDRESS";
   public static final String AZ_VARIABLE = "NINEBARK_AZ";
+  public static final String RACK_VARIABLE = "NINEBARK_RACK";
   public static final String NAME_VARIABLE = "NINEBARK_NAME";
   public static final String ROLES_VARIABLE = "NINEBARK_ROLES";
   public static final String REJOIN_VARIABLE = "NINEBARK_REJOIN";
@@ -98,6 +102,7 @@ public record JoinOptions(
                   .toList(),
               value(variables, ADDRESS_VARIABLE).map(JoinOptions::parseAddress),
               value(variables, AZ_VARIABLE),
+              value(variables, RACK_VARIABLE),
               value(variables, NAME_VARIABLE),
               value(variables, ROLES_VARIABLE).map(ProcessRole::parseAll).orElse(Set.of()),
               value(variables, REJOIN_VARIABLE).map(Boolean::parseBoolean).orElse(false));
@@ -123,7 +128,9 @@ public record JoinOptions(
       throw new IllegalArgumentException(
           "found --rejoin, which needs --join with a new token, or " + SECRET_VARIABLE);
     }
-    var _ = Machine.of(name.orElse("any"), az.orElse("any"), parseAddress("any"), "", roles);
+    var _ =
+        Machine.of(name.orElse("any"), az.orElse("any"), parseAddress("any"), "", roles)
+            .inRack(rack);
   }
 
   private static Optional<String> value(Map<String, String> variables, String name) {
@@ -155,9 +162,16 @@ public record JoinOptions(
         peers,
         ownAddress.or(() -> address),
         ownAz.or(() -> az),
+        rack,
         name,
         roles,
         rejoins);
+  }
+
+  /** Returns the options with the rack of the configuration, unless they name one. */
+  public JoinOptions withDefaultRack(Optional<String> configured) {
+    return new JoinOptions(
+        token, secret, peers, address, az, rack.or(() -> configured), name, roles, rejoins);
   }
 
   /**

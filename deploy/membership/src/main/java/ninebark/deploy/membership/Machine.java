@@ -8,6 +8,7 @@ import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.metadata.raft.IndexPeer;
+import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.record.Since;
 import ninebark.storagenode.trust.ProcessRole;
 import ninebark.storagenode.wire.StorageNodes;
@@ -24,6 +25,7 @@ import ninebark.storagenode.wire.StorageNodes;
  * @param version counts the changes that the machine has made to this entry
  * @param raftAddress the {@code HOST:PORT} that the Raft logs have for its replica, if that is not
  *     its second port; see {@link ninebark.metadata.raft.transport.MovedReplicas}
+ * @param rack empty if the machine is a rack of its own. The name counts within its AZ
  * @param isConverted true if it had its disks and keys before it was admitted: it has rejoined, or
  *     release 0.3.0 has converted it
  */
@@ -37,7 +39,8 @@ public record Machine(
     @Since(3) Set<ProcessRole> roles,
     @Since(3) long version,
     @Since(3) Optional<String> raftAddress,
-    @Since(3) boolean isConverted) {
+    @Since(3) boolean isConverted,
+    @Since(5) Optional<String> rack) {
   /** Orders the entries of one machine so that the last is the valid one on every member. */
   static final Comparator<Machine> PRECEDENCE =
       Comparator.comparing(Machine::isRemoved)
@@ -66,12 +69,41 @@ public record Machine(
     require(
         NAME, name, "name of a machine", "1 to 63 letters, digits, dots, dashes and underscores");
     require(NAME, az, "AZ", "1 to 63 letters, digits, dots, dashes and underscores");
+    rack.ifPresent(
+        text ->
+            require(NAME, text, "rack", "1 to 63 letters, digits, dots, dashes and underscores"));
     require(HOST, host, "address of a machine", "a host name or an IPv4 address");
     if (port < 1 || port > MAX_PORT || host.equals("0.0.0.0")) {
       throw new IllegalArgumentException(
           "address of a machine: found %s:%d, expected one that other machines can connect to"
               .formatted(host, port));
     }
+  }
+
+  /** Creates a machine that names no rack. */
+  public Machine(
+      String name,
+      String az,
+      String host,
+      int port,
+      String key,
+      boolean isRemoved,
+      Set<ProcessRole> roles,
+      long version,
+      Optional<String> raftAddress,
+      boolean isConverted) {
+    this(
+        name,
+        az,
+        host,
+        port,
+        key,
+        isRemoved,
+        roles,
+        version,
+        raftAddress,
+        isConverted,
+        Optional.empty());
   }
 
   /** Returns a new member. */
@@ -98,7 +130,8 @@ public record Machine(
   }
 
   public Machine removed() {
-    return new Machine(name, az, host, port, key, true, roles, version, raftAddress, isConverted);
+    return new Machine(
+        name, az, host, port, key, true, roles, version, raftAddress, isConverted, rack);
   }
 
   /** Returns a later version of this entry. */
@@ -114,7 +147,18 @@ public record Machine(
         newRoles,
         newVersion,
         recorded,
-        isConverted);
+        isConverted,
+        rack);
+  }
+
+  Machine inRack(Optional<String> newRack) {
+    return new Machine(
+        name, az, host, port, key, isRemoved, roles, version, raftAddress, isConverted, newRack);
+  }
+
+  /** Returns a disk with the place of this machine. */
+  DiskLocation locate(DiskLocation disk) {
+    return disk.onNode(name, az).inRack(rack.orElse(name));
   }
 
   public boolean has(ProcessRole role) {

@@ -1,6 +1,7 @@
 package ninebark.deploy.membership;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ninebark.deploy.status.Roster;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.Index;
 import ninebark.metadata.Reports;
@@ -101,8 +103,8 @@ public record Machines(List<Machine> all) {
   }
 
   /**
-   * Returns this list with what a member says about itself: its address, and its roles if it holds
-   * all keys anyway.
+   * Returns this list with what a member says about itself: its address, its rack, and its roles if
+   * it holds all keys anyway.
    *
    * @param key the fingerprint that the member has proved
    */
@@ -112,10 +114,12 @@ public record Machines(List<Machine> all) {
         .map(
             known ->
                 with(
-                    known.changed(
-                        claimed.address(),
-                        known.holdsKeys() ? claimed.roles() : known.roles(),
-                        claimed.version())))
+                    known
+                        .changed(
+                            claimed.address(),
+                            known.holdsKeys() ? claimed.roles() : known.roles(),
+                            claimed.version())
+                        .inRack(claimed.rack())))
         .orElse(this);
   }
 
@@ -151,6 +155,21 @@ public record Machines(List<Machine> all) {
   /** Returns the present members with a role, by name. */
   public List<Machine> members(ProcessRole role) {
     return members().stream().filter(one -> one.has(role)).toList();
+  }
+
+  /** Returns the present members as the status needs them. */
+  public Roster roster(Map<String, Instant> maintenance) {
+    return new Roster(
+        members().stream()
+            .map(
+                one ->
+                    new Roster.Entry(
+                        one.name(),
+                        one.az(),
+                        one.rack(),
+                        one.roles(),
+                        Optional.ofNullable(maintenance.get(one.name()))))
+            .toList());
   }
 
   public List<IndexPeer> replicas() {

@@ -149,8 +149,7 @@ public record MapChanges(
     }
     return DeviceClasses.label(
         joining.stream()
-            .map(
-                disk -> disk.onNode(machine.name(), machine.az()).withDeviceClass(Optional.empty()))
+            .map(disk -> machine.locate(disk).withDeviceClass(Optional.empty()))
             .toList(),
         config.planner());
   }

@@ -2,6 +2,7 @@ package ninebark.deploy.membership;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -70,11 +71,27 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
       if (!released.isEmpty()) {
         var _ = changes.map().change(now -> Relocation.remove(now, released));
       }
+      followRacks();
       updateCodes();
     }
     earlierCodes.measure();
     earlierCodes.keepUsedGroupsOpen(leads);
     return INTERVAL;
+  }
+
+  private void followRacks() throws IOException {
+    var machines = changes.machines().get();
+    if (MemberMap.followRacks(changes.map().get(), machines).isPresent()) {
+      var _ =
+          changes
+              .map()
+              .change(
+                  now ->
+                      MemberMap.followRacks(now, machines)
+                          .<Relocation.Result>map(Relocation.Result.Planned::new)
+                          .orElseGet(
+                              () -> new Relocation.Result.Refused("another process was faster")));
+    }
   }
 
   private void updateCodes() throws IOException {
@@ -100,7 +117,8 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
     }
   }
 
-  public MemberStatus status(MemberStatus.Peers peers, int missingMirrorCount) {
+  public MemberStatus status(
+      MemberStatus.Peers peers, int missingMirrorCount, Map<String, Instant> maintenance) {
     var machines = changes.machines().get();
     return new MemberStatus(
         earlierCodes.kinds(),
@@ -109,7 +127,8 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
         azs(machines, ProcessRole.INDEX),
         azs(machines, ProcessRole.GATEWAY),
         peers,
-        missingMirrorCount);
+        missingMirrorCount,
+        machines.roster(maintenance));
   }
 
   private static Set<String> azs(Machines machines, ProcessRole role) {

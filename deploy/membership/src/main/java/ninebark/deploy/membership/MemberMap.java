@@ -2,6 +2,7 @@ package ninebark.deploy.membership;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -69,6 +70,22 @@ public final class MemberMap {
       case Relocation.Result.Refused(var reason) ->
           throw new IOException("the disks of this machine cannot join: " + reason);
     };
+  }
+
+  /**
+   * Returns the map in which all disks are in the racks that their machines name, and rebalancing
+   * spreads the shards over these racks; empty if they are there already.
+   */
+  static Optional<ClusterMap> followRacks(ClusterMap map, Machines machines) {
+    var racks = new HashMap<String, String>();
+    machines.members().forEach(one -> one.rack().ifPresent(rack -> racks.put(one.name(), rack)));
+    var disks =
+        map.disks().stream()
+            .map(disk -> disk.inRack(racks.getOrDefault(disk.node(), disk.rack())))
+            .toList();
+    return disks.equals(map.disks())
+        ? Optional.empty()
+        : Optional.of(map.next(disks, map.groups(), map.draining(), true, map.failed()));
   }
 
   /** Returns the disks of removed machines that no placement group uses any more. */

@@ -32,14 +32,20 @@ public record MembersView(List<Machine> members, @Since(4) List<Copy> copies) {
     if (members.isEmpty()) {
       return "This server belongs to no cluster. 'ninebark node invite' lets other machines join it.\n";
     }
-    var table = new Table("machine", "AZ", "address", "roles");
-    members.forEach(
-        one ->
-            table.row(
-                one.name(),
-                one.az(),
-                HostPort.format(one.address()),
-                ProcessRole.describe(one.roles())));
+    boolean hasRacks = members.stream().anyMatch(one -> one.rack().isPresent());
+    var table =
+        hasRacks
+            ? new Table("machine", "AZ", "rack", "address", "roles")
+            : new Table("machine", "AZ", "address", "roles");
+    for (var one : members) {
+      var address = HostPort.format(one.address());
+      var roles = ProcessRole.describe(one.roles());
+      if (hasRacks) {
+        table.row(one.name(), one.az(), one.rack().orElse("-"), address, roles);
+      } else {
+        table.row(one.name(), one.az(), address, roles);
+      }
+    }
     return members.size() == 1 ? table.text() : table.text() + "\n" + comparison();
   }
 

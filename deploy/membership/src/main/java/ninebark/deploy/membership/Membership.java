@@ -203,8 +203,7 @@ public record Membership(
 
   /** Returns the disks of this machine as the cluster knows them. */
   public List<DiskLocation> announcedDisks() {
-    var self = self();
-    return disks.stream().map(disk -> disk.onNode(self.name(), self.az())).toList();
+    return disks.stream().map(self()::locate).toList();
   }
 
   /** Returns the announced disks that were not added to the cluster map yet. */

@@ -50,13 +50,18 @@ record OwnEntry(
     }
     // An address at which this machine cannot listen must not get onto the list.
     server.open(file, address);
-    if (!address.equals(self.address()) || !roles.equals(self.roles())) {
+    var rack = options.rack().or(self::rack);
+    boolean hasMoved = !address.equals(self.address()) || !roles.equals(self.roles());
+    if (hasMoved) {
       LOG.warn(
           "this machine is now at {} with the roles {}; it was at {}",
           HostPort.format(address),
           ProcessRole.describe(roles),
           HostPort.format(self.address()));
-      file.learn(new Machines(List.of(self.changed(address, roles, self.version() + 1))));
+    }
+    if (hasMoved || !rack.equals(self.rack())) {
+      var changed = self.changed(address, roles, self.version() + 1).inRack(rack);
+      file.learn(new Machines(List.of(changed)));
     }
   }
 

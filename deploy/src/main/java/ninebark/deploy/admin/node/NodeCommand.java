@@ -11,6 +11,8 @@ import ninebark.deploy.admin.clock.ClockCommand;
 import ninebark.deploy.admin.disk.DiskEndpoints;
 import ninebark.deploy.admin.disk.DisksView;
 import ninebark.deploy.admin.disk.DrainOptions;
+import ninebark.deploy.admin.maintenance.MaintenanceCommand;
+import ninebark.deploy.admin.maintenance.OkToStopCommand;
 import ninebark.deploy.membership.DiskConsent;
 import ninebark.deploy.membership.JoinReview;
 import ninebark.deploy.membership.MembersView;
@@ -24,13 +26,13 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "node",
     description = {
-      "Add machines to a running store, remove them, and check their clocks.",
+      "Add machines to a running store, stop them for maintenance, and remove them.",
       "",
       "To see the progress of a change, run 'ninebark disk list'.",
       ""
     },
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = ClockCommand.class)
+    subcommands = {OkToStopCommand.class, MaintenanceCommand.class, ClockCommand.class})
 public final class NodeCommand extends CommandGroup {
   private static final Duration INVITE_TIMEOUT = Duration.ofMinutes(1);
 

@@ -478,9 +478,31 @@ public enum FindingText {
   ANY_MACHINE_MAY_FAIL(
       Level.OK,
       Category.NONE,
-      "any one machine may fail: reads and writes continue",
-      "no action is needed; restart or replace only one machine at a time, and wait until this"
-          + " note appears again before you continue with the next"),
+      "{all 3} machines are online, and any one machine may fail: reads and writes continue",
+      "no action is needed; before you stop a machine, ask 'ninebark node ok-to-stop NAME'",
+      PUBLIC),
+  MAINTENANCE(
+      Level.OK,
+      Category.NONE,
+      "the maintenance of {AZ az-2} lasts for another {2 h}, but nothing is missing there now",
+      "when your work is done: 'ninebark node maintenance end {--az az-2}'",
+      PUBLIC,
+      PUBLIC),
+  MAINTENANCE_AWAY(
+      Level.WARNING,
+      Category.NONE,
+      "the maintenance of {AZ az-2} lasts for another {2 h}, with {3 machines} offline, so less may fail than usual",
+      "stop nothing else; if you need more time: 'ninebark node maintenance start {--az az-2} --for DURATION'",
+      PUBLIC,
+      PUBLIC,
+      PUBLIC),
+  MAINTENANCE_CATCHING_UP(
+      Level.WARNING,
+      Category.NONE,
+      "the maintenance of {AZ az-2} lasts for another {2 h}; all its machines are back, and receive what they have missed",
+      "wait until this warning is gone, and then run 'ninebark node maintenance end {--az az-2}'",
+      PUBLIC,
+      PUBLIC),
   MACHINES_NEEDED(
       Level.WARNING,
       Category.CONSEQUENCE,

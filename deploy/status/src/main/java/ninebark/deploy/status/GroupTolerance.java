@@ -14,6 +14,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.placement.ShardVerification;
 import ninebark.storagenode.placement.StripeSpread;
@@ -131,7 +132,7 @@ record GroupTolerance(
   }
 
   /** Repairs that this process has queued count at once, before the cluster map contains them. */
-  private static PlacementGroup withQueuedRepairs(PlacementGroup group, StatusSnapshot snapshot) {
+  static PlacementGroup withQueuedRepairs(PlacementGroup group, StatusSnapshot snapshot) {
     var missing = group.missing();
     for (var shards : snapshot.work().missing().getOrDefault(group.id(), Set.of())) {
       missing = missing.withGap(shards);
@@ -150,6 +151,16 @@ record GroupTolerance(
     return snapshot.work().missing().getOrDefault(group.id(), Set.of()).stream()
         .mapToInt(shards -> group.scheme().m() - lost.plus(shards).size())
         .reduce(ShardVerification.remainingRedundancy(group, lost), Math::min);
+  }
+
+  /** See {@link FailedDisks#isEndangered}. */
+  static boolean isEndangered(
+      PlacementGroup group, StatusSnapshot snapshot, Predicate<DiskId> isInMaintenance) {
+    var lost = lostPositions(group, snapshot, Optional.empty());
+    return Stream.concat(
+            Stream.of(lost),
+            snapshot.work().missing().getOrDefault(group.id(), Set.of()).stream().map(lost::plus))
+        .anyMatch(shards -> FailedDisks.isEndangered(group, shards, isInMaintenance));
   }
 
   /**

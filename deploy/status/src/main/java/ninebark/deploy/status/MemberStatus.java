@@ -30,7 +30,8 @@ public record MemberStatus(
     Set<String> indexAzs,
     Set<String> gatewayAzs,
     Peers peers,
-    int missingMirrorCount) {
+    int missingMirrorCount,
+    Roster roster) {
   /** With fewer AZs, the index loses its majority when one of them fails. */
   private static final int NEEDED_AZS = 3;
 
@@ -104,7 +105,11 @@ public record MemberStatus(
       if (snapshot.dataFolders().gaps().isEmpty()
           && peers.offlineGateways.isEmpty()
           && snapshot.links().broken().isEmpty()) {
-        found.add(FindingText.ANY_MACHINE_MAY_FAIL.with());
+        int count = roster.all().size();
+        int onlineCount = count - snapshot.offlineMembers().size();
+        found.add(
+            FindingText.ANY_MACHINE_MAY_FAIL.with(
+                onlineCount == count ? "all " + count : "only " + onlineCount + " of " + count));
       }
     } else if (!isLossReported) {
       var needed = azs.stream().filter(az -> !az.hasNoEffect()).map(StatusEvaluation.Az::az);

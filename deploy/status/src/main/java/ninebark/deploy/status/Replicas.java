@@ -81,7 +81,7 @@ sealed interface Replicas {
           .toList();
     }
 
-    private Reported without(Collection<String> names) {
+    Reported without(Collection<String> names) {
       return new Reported(
           all.stream()
               .map(one -> names.contains(one.name) ? Replica.offline(one.name, one.az) : one)

@@ -40,9 +40,11 @@ import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.Index;
+import ninebark.metadata.Maintenance;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.SplitLimits;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.quota.QuotaUse;
@@ -104,6 +106,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
    * @param replicas empty if the only index replica is in this process
    * @param writeStall describes a stall of this process's writes to the index
    * @param member returns the state of a cluster; empty for a single server
+   * @param maintenance refreshed by the collector, also for the workers of this process
    * @param mirrors the protection of the only replica by mirrors
    * @param erasesEarly returns true while deleted data is freed before its grace period ends
    * @param networkFaultPercent see {@link FailedDisks#overdue}
@@ -131,6 +134,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<Optional<String>> writeStall,
       Supplier<SlowParts> slowParts,
       Supplier<Optional<MemberStatus>> member,
+      Maintenance maintenance,
       Supplier<IndexMirrors.State> mirrors,
       Supplier<OwnFolders> folders,
       Index index,
@@ -185,6 +189,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   private final GaugeTable missingShards;
   private final GaugeTable replicas;
   private final GaugeTable lags;
+  private final GaugeTable maintenance;
   private final Growth growth = new Growth();
   private final DiskRestorations restorations = new DiskRestorations();
   private final BackgroundLoop loop;
@@ -271,6 +276,11 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
                 .description("Log entries that an index replica is behind the leader")
                 .baseUnit("entries"),
             meters);
+    maintenance =
+        new GaugeTable(
+            MultiGauge.builder("ninebark.status.maintenance")
+                .description("1 if the machine is in maintenance"),
+            meters);
     loop = new BackgroundLoop("status collector", Cost.CONSTANT, INTERVAL, this::collect);
   }
 
@@ -281,6 +291,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   }
 
   private Duration collect() {
+    refreshMaintenance();
     if (collections++ % COLLECTIONS_PER_SEARCH == 0) {
       migrating = migratingBuckets();
     }
@@ -300,6 +311,16 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
     }
     publish(now);
     return INTERVAL;
+  }
+
+  private void refreshMaintenance() {
+    try {
+      if (sources.replicas().isPresent()) {
+        sources.maintenance().refresh();
+      }
+    } catch (IOException _) {
+      // Another finding says that the index is offline.
+    }
   }
 
   /**
@@ -367,8 +388,16 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   }
 
   private void publish(StatusEvaluation now) {
+    var roster = now.snapshot().roster();
+    var away = new HashSet<>(roster.inMaintenance());
+    away.retainAll(now.snapshot().nodesOffline().keySet());
     disks.replace(
-        rows(now.snapshot().map().disks(), place -> labels(now.snapshot(), place), _ -> 1));
+        rows(now.snapshot().map().disks(), place -> labels(now.snapshot(), place, away), _ -> 1));
+    maintenance.replace(
+        rows(
+            roster.all(),
+            one -> Tags.of("machine", one.name()),
+            one -> one.maintenanceEnd().isPresent() ? 1 : 0));
     azs.replace(
         rows(
             now.snapshot().hasLocalDisks() ? List.of() : now.azs(),
@@ -403,24 +432,24 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   }
 
   /** The nodes and AZs of a single server are only names, which would mislead its operator. */
-  private static Tags labels(StatusSnapshot snapshot, DiskLocation place) {
+  private static Tags labels(StatusSnapshot snapshot, DiskLocation place, Set<String> away) {
     boolean isLocal = snapshot.hasLocalDisks();
     return Tags.of("disk", place.disk().toString())
         .and("name", Findings.name(place, isLocal))
         .and("node", isLocal ? "" : place.node())
         .and("az", isLocal ? "" : place.az())
-        .and("state", state(snapshot, place.disk()));
+        .and("state", state(snapshot, place.disk(), away.contains(place.node())));
   }
 
   private static Tags scheme(GroupTolerance one) {
     return Tags.of("scheme", one.kind().toString());
   }
 
-  private static String state(StatusSnapshot snapshot, DiskId disk) {
+  private static String state(StatusSnapshot snapshot, DiskId disk, boolean isAway) {
     var state = snapshot.disk(disk).status().state();
     return !state.isSound() && snapshot.map().failed().contains(disk)
         ? "failed"
-        : state.name().toLowerCase(Locale.ROOT);
+        : isAway ? "maintenance" : state.name().toLowerCase(Locale.ROOT);
   }
 
   /** A disk that is away or being filled would look like data that shrinks or grows. */
@@ -519,6 +548,24 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         : reasons;
   }
 
+  /**
+   * Returns whether machines may be stopped now. A stale answer could stop the store, so this reads
+   * the cluster map and the state of all replicas again.
+   *
+   * @param away see {@link StopCheck#of}
+   */
+  public StopCheck.Verdict checkStop(Set<String> stopping, Set<String> away) throws IOException {
+    var _ = sources.map().refresh();
+    var partitions = PartitionList.read(sources.index(), SplitLimits.DEFAULT).partitions();
+    var known = index;
+    var snapshot =
+        snapshot(
+            sources.links().get(),
+            new IndexState(replicas(), known.garbage, known.dailyReencoding),
+            partitions);
+    return StopCheck.of(evaluate(snapshot), stopping, away);
+  }
+
   /** Returns the status without the parts for which other machines must be asked. */
   public StatusView view(String endpoint) {
     return StatusView.of(endpoint, evaluate(), Optional.empty(), Optional.empty());
@@ -540,6 +587,11 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   }
 
   private StatusSnapshot snapshot(Links surveyed) {
+    return snapshot(surveyed, index, sources.partitions().get());
+  }
+
+  private StatusSnapshot snapshot(
+      Links surveyed, IndexState known, List<PartitionList.Row> partitions) {
     var map = sources.map().get();
     Map<DiskId, StatusSnapshot.Disk> disks = new HashMap<>();
     for (var place : map.disks()) {
@@ -555,7 +607,6 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
     Map<String, String> offline = new HashMap<>();
     var nodes = sources.nodes().get();
     nodes.forEach(node -> node.offlineReason().ifPresent(why -> offline.put(node.node(), why)));
-    var known = index;
     return new StatusSnapshot(
         clock.instant(),
         map,
@@ -575,7 +626,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         sources.member().get(),
         sources.isBackgroundLeader().getAsBoolean(),
         work(known, map, disks),
-        trouble(),
+        trouble(partitions),
         sources.folders().get());
   }
 
@@ -588,7 +639,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         sources.sites().get());
   }
 
-  private StatusSnapshot.Trouble trouble() {
+  private StatusSnapshot.Trouble trouble(List<PartitionList.Row> partitions) {
     // Only the first status after a start has no earlier result to fall back on.
     var known = copies.getOrAwaitFirst(INTERVAL);
     return new StatusSnapshot.Trouble(
@@ -604,7 +655,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         known.unsent,
         sources.refused().get(),
         migrating,
-        sources.partitions().get(),
+        partitions,
         known.backup,
         known.tiers,
         known.recovery,

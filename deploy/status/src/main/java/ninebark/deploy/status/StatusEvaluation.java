@@ -47,8 +47,10 @@ record StatusEvaluation(
     snapshot
         .member()
         .ifPresent(member -> findings.addAll(member.findings(snapshot, azs, isLossReported)));
-    findings.sort(Comparator.comparing(Finding::level).reversed());
-    return new StatusEvaluation(snapshot, List.copyOf(findings), kinds, azs);
+    var shown =
+        new MaintenanceFindings(snapshot)
+            .apply(findings).stream().sorted(Comparator.comparing(Finding::level).reversed());
+    return new StatusEvaluation(snapshot, shown.toList(), kinds, azs);
   }
 
   private static Map<StripeKind, GroupTolerance> tolerances(StatusSnapshot snapshot) {
@@ -71,7 +73,7 @@ record StatusEvaluation(
 
   /** Adds findings, which stand before the others of their level. */
   StatusEvaluation withCauses(List<Finding> causes) {
-    return withFindings(causes, findings);
+    return withFindings(new MaintenanceFindings(snapshot).withoutAbsences(causes), findings);
   }
 
   /** Adds findings, which stand after the others of their level. */

@@ -272,7 +272,9 @@ public final class StatusReport {
       table.row(
           node.node(),
           node.az(),
-          node.error().isEmpty() ? "online" : "OFFLINE",
+          node.error().isEmpty()
+              ? "online"
+              : node.maintenanceEnd().isPresent() ? "maintenance" : "OFFLINE",
           node.onlineDisks() + " of " + node.disks());
     }
     return table.text();
@@ -302,6 +304,11 @@ public final class StatusReport {
     }
     var table =
         new Table("disk", "state", "data", "size", "read errors", "write", "checksum", "device");
+    var away =
+        status.nodes().stream()
+            .filter(node -> node.error().isPresent() && node.maintenanceEnd().isPresent())
+            .map(StatusView.Node::node)
+            .toList();
     for (var alike : rows.values()) {
       var first = alike.getFirst();
       var drive = first.drive();
@@ -310,7 +317,7 @@ public final class StatusReport {
           machine.apply(first)
               + (drive.folder().isEmpty() ? first.disk() : drive.folder())
               + (alike.size() > 1 ? " and " + (alike.size() - 1) + " more" : ""),
-          state(first),
+          away.contains(first.node()) ? "maintenance" : state(first),
           isOffline
               ? "-"
               : Amounts.bytes(alike.stream().mapToLong(StatusView.Disk::usedBytes).sum()),

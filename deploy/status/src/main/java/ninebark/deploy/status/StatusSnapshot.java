@@ -4,12 +4,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
@@ -208,6 +210,25 @@ record StatusSnapshot(
 
   DataFolderTolerance dataFolders() {
     return new DataFolderTolerance(this);
+  }
+
+  Roster roster() {
+    return member.map(MemberStatus::roster).orElse(Roster.OF_SINGLE_SERVER);
+  }
+
+  /** Returns the members whose disks, replica or gateway this process misses. */
+  Set<String> offlineMembers() {
+    var silent = new HashSet<>(nodesOffline.keySet());
+    member.ifPresent(own -> silent.addAll(own.peers().offlineGateways()));
+    if (replicas instanceof Replicas.Reported(var all)) {
+      all.stream().filter(one -> !one.isOnline()).forEach(one -> silent.add(one.name()));
+    }
+    return roster().names(one -> silent.contains(one.name()));
+  }
+
+  /** Returns the test whether a disk belongs to one of these machines. */
+  Predicate<DiskId> isOn(Set<String> machines) {
+    return disk -> map.location(disk).filter(place -> machines.contains(place.node())).isPresent();
   }
 
   Disk disk(DiskId id) {

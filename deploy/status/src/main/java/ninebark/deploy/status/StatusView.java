@@ -137,8 +137,16 @@ public record StatusView(
 
   /**
    * @param error why the node is offline, if it is
+   * @param maintenanceEnd present while the node is in maintenance
    */
-  record Node(String node, String az, Optional<String> error, int disks, int onlineDisks) {}
+  record Node(
+      String node,
+      String az,
+      Optional<String> error,
+      int disks,
+      int onlineDisks,
+      Optional<String> rack,
+      Optional<Instant> maintenanceEnd) {}
 
   /**
    * @param incarnation changes when the disk's data is replaced by an empty store
@@ -360,7 +368,9 @@ public record StatusView(
                     (int)
                         node.getValue().stream()
                             .filter(place -> snapshot.isReadable(place.disk()))
-                            .count()))
+                            .count(),
+                    snapshot.roster().find(node.getKey()).flatMap(Roster.Entry::rack),
+                    snapshot.roster().find(node.getKey()).flatMap(Roster.Entry::maintenanceEnd)))
         .toList();
   }
 

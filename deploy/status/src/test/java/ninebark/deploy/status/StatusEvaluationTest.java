@@ -53,6 +53,7 @@ import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.text.Phrase;
+import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -77,6 +78,7 @@ class StatusEvaluationTest {
   private Map<Integer, Integer> repair = Map.of();
   private boolean waitsForDisks;
   private boolean hasLocalDisks;
+  private Optional<MemberStatus> member = Optional.empty();
   private StatusSnapshot.Trouble trouble = StatusSnapshot.Trouble.NONE;
 
   /** The components of {@link StatusSnapshot.Trouble}, without any trouble at first. */
@@ -212,7 +214,7 @@ class StatusEvaluationTest {
         links,
         classes,
         replicas,
-        Optional.empty(),
+        member,
         isBackgroundLeader,
         work,
         trouble,
@@ -1209,5 +1211,134 @@ class StatusEvaluationTest {
     assertThat(report)
         .containsSubsequence("/mnt/d5", "/mnt/d9", "/mnt/d10", "/mnt/d12", "any 2 of 8 drives");
     assertThat(report.lines()).hasSizeLessThan(24).allMatch(line -> line.length() <= 100);
+  }
+
+  /** Makes the nodes members, of which the first three also have a gateway and a replica. */
+  private void formCluster(String... inMaintenance) {
+    replicas = new Replicas.Single(IndexMirrors.State.COMPLETE);
+    var entries = new ArrayList<Roster.Entry>();
+    for (var place : places) {
+      boolean holdsKeys = entries.size() < 3;
+      if (holdsKeys) {
+        replica(
+            place.node(),
+            place.az(),
+            entries.isEmpty(),
+            Duration.ofHours(nodesOffline.containsKey(place.node()) ? 1 : 0));
+      }
+      entries.add(
+          new Roster.Entry(
+              place.node(),
+              place.az(),
+              Optional.empty(),
+              holdsKeys ? ProcessRole.ALL : Set.of(ProcessRole.STORAGE),
+              Optional.of(NOW.plus(Duration.ofHours(3)))
+                  .filter(_ -> List.of(inMaintenance).contains(place.node()))));
+    }
+    var azs = Set.of("az-1", "az-2", "az-3");
+    var peers = new MemberStatus.Peers(Set.of(), Map.of(), Map.of());
+    member =
+        Optional.of(
+            new MemberStatus(List.of(), 0, Set.of(), azs, azs, peers, 0, new Roster(entries)));
+  }
+
+  private List<String> obstaclesToStop(String... machines) {
+    return StopCheck.of(evaluated(), Set.of(machines), snapshot().roster().inMaintenance())
+        .obstacles();
+  }
+
+  private List<String> kindsThatAlert() {
+    return evaluated().findings().stream()
+        .filter(one -> one.category() != Finding.Category.NONE)
+        .map(Finding::kind)
+        .toList();
+  }
+
+  @Test
+  void machines_may_stop_while_shards_index_and_a_gateway_are_left() {
+    formCluster();
+    assertThat(obstaclesToStop("node-0", "node-4")).isEmpty();
+    assertThat(obstaclesToStop("node-3", "node-4", "node-5"))
+        .containsExactly("some objects in RS(6,2) might become unreadable");
+    assertThat(obstaclesToStop("node-0", "node-1"))
+        .singleElement()
+        .asString()
+        .startsWith("the index would lose the majority");
+    assertThat(obstaclesToStop("node-0", "node-1", "node-2")).contains("no gateway would be left");
+  }
+
+  @Test
+  void the_answer_counts_what_is_missing_already() {
+    List<Runnable> faults =
+        List.of(
+            () -> formCluster("node-7"),
+            () -> fails(7, DiskState.OFFLINE, DiskFault.MISSING),
+            () -> missing.put(GROUP, Set.of(ShardSet.of(7))),
+            () -> handoffDisks.put(7, places.get(4).disk()));
+    for (var fault : faults) {
+      is(7, DiskState.UP, 10);
+      missing.clear();
+      formCluster();
+      assertThat(obstaclesToStop("node-0", "node-4")).isEmpty();
+      fault.run();
+      assertThat(obstaclesToStop("node-0", "node-4")).isNotEmpty();
+    }
+  }
+
+  @Test
+  void a_replica_that_lags_in_one_partition_is_no_part_of_its_majority() {
+    formCluster();
+    var all = Set.of("node-0", "node-1", "node-2");
+    var root = idle(Optional.empty(), "node-0");
+    var use =
+        root.use().withVoters(new PartitionUse.Voters("node-0", all, all, Set.of("node-2"), true));
+    var row =
+        new PartitionList.Row(root.partition(), root.from(), use, root.hotKey(), root.limits());
+    trouble = only(it -> it.partitions = List.of(row));
+
+    assertThat(obstaclesToStop("node-1")).isNotEmpty();
+    assertThat(obstaclesToStop("node-2")).isEmpty();
+  }
+
+  @Test
+  void an_az_in_maintenance_is_a_warning_without_an_alert_until_something_else_fails() {
+    offline(0);
+    offline(4);
+    formCluster();
+    assertThat(kindsThatAlert()).contains("AZ_OFFLINE", "NO_REDUNDANCY");
+
+    formCluster("node-0", "node-4");
+    assertThat(kindsThatAlert()).isEmpty();
+    assertThat(evaluated().headline())
+        .startsWith(
+            "WARNING: the maintenance of AZ az-1 lasts for another 3 h, with 2 machines offline");
+
+    missing.put(GROUP, Set.of(ShardSet.of(5)));
+    assertThat(kindsThatAlert()).contains("OBJECTS_UNREADABLE");
+  }
+
+  @Test
+  void a_damaged_shard_that_uses_up_the_redundancy_is_not_excused() {
+    offline(4);
+    formCluster("node-4");
+    missing.put(GROUP, Set.of(ShardSet.of(5)));
+    assertThat(kindsThatAlert()).contains("NO_REDUNDANCY");
+
+    missing.clear();
+    offline(5);
+    assertThat(kindsThatAlert()).contains("MACHINE_OFFLINE", "NO_REDUNDANCY");
+  }
+
+  @Test
+  void the_status_tells_when_the_last_machine_is_back_and_has_caught_up() {
+    formCluster("node-4");
+    missing.put(GROUP, Set.of(ShardSet.of(4)));
+    assertThat(kindsThatAlert()).isEmpty();
+    assertThat(evaluated().headline()).contains("all its machines are back");
+
+    missing.clear();
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
+    assertThat(evaluated().findings().toString())
+        .contains("all 8 machines are online", "nothing is missing there now");
   }
 }
