@@ -128,12 +128,12 @@ final class ListSurvey {
     if (!copy.isMember(self.key())) {
       return Optional.of("it does not trust " + self.name());
     }
+    var entries = ofIndex.byKey();
     var misplaced =
         copy.members().stream()
             .filter(
                 one ->
-                    ofIndex
-                        .withKey(one.key())
+                    Optional.ofNullable(entries.get(one.key()))
                         .filter(real -> real.version() < one.version())
                         .isPresent())
             .toList();

@@ -36,14 +36,26 @@ final class ListVote {
     var reporters = reporters(known, copies);
     // A machine that the sender regards as removed gets only its own entry, and not a list.
     reporters.values().removeIf(copy -> copy.withKey(self).filter(Machine::isRemoved).isPresent());
+    var own = known.byKey();
+    // A key holder votes on removals too. It learns of a true removal from the index anyway,
+    // whereas a false removal could keep it from the index for good.
+    var voters = new HashMap<>(reporters);
+    voters.putAll(reporters(known, Map.of(self, known)));
+    var onRemovals = Ballots.of(voters);
     var removals =
-        keys(known, reporters).flatMap(key -> removal(known, self, key, reporters).stream());
+        keys(known, reporters)
+            .flatMap(
+                key -> removal(Optional.ofNullable(own.get(key)), onRemovals.on(key)).stream());
     var next = known.merge(new Machines(removals.toList()));
     var remaining = reporters(next, reporters);
+
+    var before = next.byKey();
+    var onEntries = Ballots.of(remaining);
     var entries =
         keys(next, remaining)
             .filter(key -> !key.equals(self))
-            .flatMap(key -> entry(next.withKey(key), opinions(key, remaining)).stream());
+            .flatMap(
+                key -> entry(Optional.ofNullable(before.get(key)), onEntries.on(key)).stream());
     var elected =
         new Machines(entries.toList())
             .with(known.withKey(self).orElseThrow())
@@ -105,26 +117,28 @@ final class ListVote {
         .distinct();
   }
 
-  /** Returns what each of the other reporters has on its list for a key. */
-  private static List<Optional<Machine>> opinions(String key, Map<String, Machines> reporters) {
-    return reporters.entrySet().stream()
-        .filter(reporter -> !reporter.getKey().equals(key))
-        .map(reporter -> reporter.getValue().withKey(key))
-        .toList();
+  /** The lists of the reporters, each by the keys of its entries. */
+  private record Ballots(Map<String, Map<String, Machine>> byReporter) {
+    static Ballots of(Map<String, Machines> reporters) {
+      var all = new HashMap<String, Map<String, Machine>>();
+      reporters.forEach((reporter, list) -> all.put(reporter, list.byKey()));
+      return new Ballots(all);
+    }
+
+    /** Returns what each of the other reporters has on its list for a key. */
+    List<Optional<Machine>> on(String key) {
+      return byReporter.entrySet().stream()
+          .filter(reporter -> !reporter.getKey().equals(key))
+          .map(reporter -> Optional.ofNullable(reporter.getValue().get(key)))
+          .toList();
+    }
   }
 
-  /**
-   * A key holder votes too. It learns of a true removal from the index anyway, whereas a false
-   * removal could keep it from the index for good.
-   */
   private static Optional<Machine> removal(
-      Machines known, String self, String key, Map<String, Machines> others) {
-    var reporters = new HashMap<>(others);
-    reporters.putAll(reporters(known, Map.of(self, known)));
-    var opinions = opinions(key, reporters);
+      Optional<Machine> known, List<Optional<Machine>> opinions) {
     var removed = opinions.stream().flatMap(Optional::stream).filter(Machine::isRemoved).toList();
     return isMajority(removed.size(), opinions)
-        ? Optional.of(known.withKey(key).orElse(removed.getFirst()).removed())
+        ? Optional.of(known.orElse(removed.getFirst()).removed())
         : Optional.empty();
   }
 

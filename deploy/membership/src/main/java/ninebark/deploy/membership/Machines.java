@@ -88,18 +88,25 @@ public record Machines(List<Machine> all) {
 
   /** Returns this list with the later addresses that another list has for its members. */
   Machines withNewerAddresses(Machines other) {
-    var result = this;
-    for (var one : other.members()) {
-      result = result.withClaim(one.key(), one);
-    }
-    return result;
+    var known = byKey();
+    var moved =
+        other.members().stream()
+            .flatMap(one -> claimed(Optional.ofNullable(known.get(one.key())), one).stream());
+    return merge(new Machines(moved.toList()));
   }
 
   /** Returns the members that another list lacks, has removed, or gives fewer rights. */
   List<Machine> trustedBeyond(Machines other) {
+    var others = other.byKey();
     return members().stream()
-        .filter(one -> !other.confirm(one.key(), one.name(), one.roles()))
+        .filter(
+            one -> !confirms(Optional.ofNullable(others.get(one.key())), one.name(), one.roles()))
         .toList();
+  }
+
+  /** Returns the entries by their keys. Comparisons of whole lists need it to take linear time. */
+  Map<String, Machine> byKey() {
+    return all.stream().collect(Collectors.toMap(Machine::key, one -> one, (first, _) -> first));
   }
 
   /**
@@ -109,18 +116,20 @@ public record Machines(List<Machine> all) {
    * @param key the fingerprint that the member has proved
    */
   Machines withClaim(String key, Machine claimed) {
-    return withKey(key)
+    return claimed(withKey(key), claimed).map(this::with).orElse(this);
+  }
+
+  private static Optional<Machine> claimed(Optional<Machine> entry, Machine claimed) {
+    return entry
         .filter(known -> !known.isRemoved() && claimed.version() > known.version())
         .map(
             known ->
-                with(
-                    known
-                        .changed(
-                            claimed.address(),
-                            known.holdsKeys() ? claimed.roles() : known.roles(),
-                            claimed.version())
-                        .inRack(claimed.rack())))
-        .orElse(this);
+                known
+                    .changed(
+                        claimed.address(),
+                        known.holdsKeys() ? claimed.roles() : known.roles(),
+                        claimed.version())
+                    .inRack(claimed.rack()));
   }
 
   /** Adds a machine, unless its name was just taken or the index has no place for its replica. */
@@ -196,11 +205,11 @@ public record Machines(List<Machine> all) {
 
   /** See {@link ninebark.storagenode.trust.Credentials.Members}. */
   public boolean confirm(String key, CertificateName claimed) {
-    return confirm(key, claimed.node(), claimed.roles());
+    return confirms(withKey(key), claimed.node(), claimed.roles());
   }
 
-  private boolean confirm(String key, String name, Set<ProcessRole> roles) {
-    return withKey(key)
+  private static boolean confirms(Optional<Machine> entry, String name, Set<ProcessRole> roles) {
+    return entry
         .filter(one -> !one.isRemoved() && one.name().equals(name))
         .filter(one -> one.roles().containsAll(roles))
         .isPresent();
@@ -221,7 +230,8 @@ public record Machines(List<Machine> all) {
 
   /** Returns the former members whose names no member has. */
   public List<Machine> removed() {
-    return all.stream().filter(one -> member(one.name()).isEmpty()).toList();
+    var names = members().stream().map(Machine::name).collect(Collectors.toSet());
+    return all.stream().filter(one -> !names.contains(one.name())).toList();
   }
 
   /** Returns a name that no machine ever had: the wished one, or that name with a number. */
