@@ -1,10 +1,12 @@
 package ninebark.metadata;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -13,6 +15,7 @@ import ninebark.erasure.ShardSet;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.ClusterMapDelta;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.placement.ClusterMapChange;
@@ -34,6 +37,7 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
   private static final int ATTEMPTS = 100;
 
   private final Index index;
+  private final ReentrantLock turn = new ReentrantLock(/* fair= */ true);
   private volatile ClusterMap newest;
 
   public CurrentClusterMap(Index index, ClusterMap first) {
@@ -113,12 +117,14 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
     if (!check.areEmpty()) {
       return false;
     }
-    // The whole map is published, because a delta cannot express the removal of a group.
-    var after =
-        examined.withGroups(
-            examined.groups().stream().filter(group -> !groups.contains(group.id())).toList());
-    if (index.submit(new Command.PublishClusterMap(after))
-        instanceof Reply.PublishClusterMap.StaleEpoch) {
+    var delta = ClusterMapDelta.removing(examined, groups);
+    var after = ClusterMapDelta.apply(examined, List.of(delta));
+    // Until an upgrade is finished, only a whole map can express the removal of a group.
+    Command<Reply.PublishClusterMap> command =
+        index.query(new Query.ReadFeatureLevel()) >= ClusterMapDelta.REMOVAL_LEVEL
+            ? new Command.ChangeClusterMap(UUID.randomUUID(), 0, true, delta)
+            : new Command.PublishClusterMap(after);
+    if (index.submit(command) instanceof Reply.PublishClusterMap.StaleEpoch) {
       return false;
     }
     advance(after);
@@ -150,6 +156,32 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
    * @param plan pure, because it may run several times
    */
   public Relocation.Result change(Function<ClusterMap, Relocation.Result> plan) throws IOException {
+    try (var _ = takeTurn()) {
+      return changeInTurn(plan);
+    }
+  }
+
+  /** The right of one thread to plan and publish. */
+  public interface Turn extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  /**
+   * Waits until no other thread of this process changes the map. Without turns, a plan that takes
+   * seconds would always lose against the small changes of the workers beside it.
+   */
+  public Turn takeTurn() throws IOException {
+    try {
+      turn.lockInterruptibly();
+    } catch (InterruptedException _) {
+      throw Interruptibly.failure("interrupted while waiting to change the cluster map");
+    }
+    return turn::unlock;
+  }
+
+  private Relocation.Result changeInTurn(Function<ClusterMap, Relocation.Result> plan)
+      throws IOException {
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
       var before = refresh();
       switch (plan.apply(before)) {

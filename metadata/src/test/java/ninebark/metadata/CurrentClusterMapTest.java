@@ -3,12 +3,15 @@ package ninebark.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
@@ -23,6 +26,7 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.ShardVerification;
 import org.junit.jupiter.api.Tag;
@@ -172,6 +176,54 @@ class CurrentClusterMapTest {
     assertThat(commandBytes).singleElement().matches(bytes -> bytes < 500);
     assertThat(reader.refresh().equals(writer.get())).isTrue();
     assertThat(wholeMapsRead).isZero();
+
+    commandBytes.clear();
+    var ofOneCode =
+        writer.get().groups().stream()
+            .map(PlacementGroup::id)
+            .limit(7000)
+            .collect(Collectors.toSet());
+    assertThat(writer.removeGroups(writer.get(), ofOneCode, () -> true)).isTrue();
+    assertThat(commandBytes).allMatch(bytes -> bytes < 100_000);
+    assertThat(reader.refresh().groups()).hasSize(7000);
+    assertThat(reader.get().equals(writer.get()) && stored().equals(writer.get())).isTrue();
+    assertThat(wholeMapsRead).isZero();
+  }
+
+  @Test
+  void groups_are_removed_before_an_upgrade_is_finished() throws IOException {
+    var earlier = MemoryIndex.atLevel(ClusterMapDelta.REMOVAL_LEVEL - 1);
+    var _ = CurrentClusterMap.publish(earlier, Optional.empty(), map(12));
+    var map = new CurrentClusterMap(earlier, map(12));
+
+    assertThat(map.removeGroups(map.get(), Set.of(new GroupId(0)), () -> true)).isTrue();
+
+    assertThat(earlier.query(new Query.ReadClusterMap())).contains(map.get());
+    assertThat(earlier.query(new Query.ListClusterMapChanges(1)))
+        .as("no delta is stored")
+        .isEmpty();
+  }
+
+  @Test
+  void a_slow_plan_is_not_overtaken_by_the_other_threads_of_its_process() throws Exception {
+    var map = start(map(12));
+    var overtaking = new FutureTask<>(() -> map.change(now -> Relocation.setBalancing(now, true)));
+    var other = Thread.ofPlatform().unstarted(overtaking);
+    var planned = new ArrayList<Long>();
+
+    map.change(
+        now -> {
+          planned.add(now.epoch());
+          if (planned.size() == 1) {
+            other.start();
+            Waiting.await(Duration.ofMinutes(1), () -> other.getState() != Thread.State.RUNNABLE);
+          }
+          return Relocation.setBalancing(now, false);
+        });
+
+    overtaking.get();
+    assertThat(planned).containsExactly(1L);
+    assertThat(stored().balancing()).isTrue();
   }
 
   @Test
@@ -209,9 +261,9 @@ class CurrentClusterMapTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, false", "3, false", "70, false", "1, true"})
+  @CsvSource({"0, none", "3, none", "70, none", "1, by map", "1, by delta"})
   void a_gap_is_recorded_although_other_changes_overtake_every_command(
-      int changeCount, boolean removesGroup) throws IOException {
+      int changeCount, String removal) throws IOException {
     var writer = start(map(12));
     var gaps =
         Map.of(
@@ -234,7 +286,10 @@ class CurrentClusterMapTest {
                     true,
                     ClusterMapDelta.between(Optional.of(stored()), next)));
           }
-          if (removesGroup) {
+          if (removal.equals("by delta")) {
+            var delta = ClusterMapDelta.removing(stored(), Set.of(new GroupId(0)));
+            rows.submit(new Command.ChangeClusterMap(new UUID(1, 0), 0, true, delta));
+          } else if (removal.equals("by map")) {
             rows.submit(
                 new Command.PublishClusterMap(
                     stored().withGroups(stored().groups().subList(1, 24))));

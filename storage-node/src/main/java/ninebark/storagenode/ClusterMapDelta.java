@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import ninebark.storagenode.record.Since;
 
 /**
  * The difference between a cluster map and the one before it. The map of 7,000 drives has several
@@ -14,20 +15,52 @@ import java.util.stream.Collectors;
  *
  * @param epoch that of the later map
  * @param disks the disks that are new or have changed
- * @param groups the groups that are new or have changed. A group is removed only together with its
- *     {@linkplain DiskLocation#RETIRING retiring} disks
+ * @param groups the groups that are new or have changed
  * @param settings the later map without its disks and groups, if any other part has changed
+ * @param removedGroups the groups that leave, apart from those that leave together with their
+ *     {@linkplain DiskLocation#RETIRING retiring} disks
  */
 public record ClusterMapDelta(
     long epoch,
     List<DiskLocation> disks,
     Set<DiskId> removedDisks,
     List<PlacementGroup> groups,
-    Optional<ClusterMap> settings) {
+    Optional<ClusterMap> settings,
+    @Since(ClusterMapDelta.REMOVAL_LEVEL) List<GroupId> removedGroups) {
+  /** The first feature level at which a delta can remove any group. */
+  public static final int REMOVAL_LEVEL = 5;
+
   public ClusterMapDelta {
     disks = List.copyOf(disks);
     removedDisks = Set.copyOf(removedDisks);
     groups = List.copyOf(groups);
+    removedGroups = List.copyOf(removedGroups);
+  }
+
+  /** Creates a change that removes groups only together with their disks. */
+  public ClusterMapDelta(
+      long epoch,
+      List<DiskLocation> disks,
+      Set<DiskId> removedDisks,
+      List<PlacementGroup> groups,
+      Optional<ClusterMap> settings) {
+    this(epoch, disks, removedDisks, groups, settings, List.of());
+  }
+
+  /** Returns the change that removes groups from a map. */
+  public static ClusterMapDelta removing(ClusterMap before, Set<GroupId> removed) {
+    return new ClusterMapDelta(
+        before.epoch() + 1,
+        List.of(),
+        Set.of(),
+        List.of(),
+        Optional.empty(),
+        before.groups().stream().map(PlacementGroup::id).filter(removed::contains).toList());
+  }
+
+  /** Returns true if the later map may lack a group of the earlier one. */
+  public boolean mayRemoveGroups() {
+    return !removedDisks.isEmpty() || !removedGroups.isEmpty();
   }
 
   /**
@@ -88,6 +121,7 @@ public record ClusterMapDelta(
           groups.values().removeIf(group -> group.uses(removed));
         }
       }
+      delta.removedGroups.forEach(groups::remove);
       delta.disks.forEach(disk -> disks.put(disk.disk(), disk));
       delta.groups.forEach(group -> groups.put(group.id(), group));
       settings = delta.settings.orElse(settings);
@@ -113,7 +147,8 @@ public record ClusterMapDelta(
               slice(disks, from, limit),
               from == 0 ? removedDisks : Set.of(),
               slice(groups, from, limit),
-              from == 0 ? settings : Optional.empty()));
+              from == 0 ? settings : Optional.empty(),
+              from == 0 ? removedGroups : List.of()));
     }
     return parts;
   }

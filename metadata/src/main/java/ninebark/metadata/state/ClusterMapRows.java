@@ -140,10 +140,10 @@ final class ClusterMapRows {
 
   /** Returns groups of the current map, among which are all of the report that still exist. */
   private static Collection<PlacementGroup> currentGroups(Rows rows, Command.ReportGaps report) {
-    // The removal of a disk can remove groups, and a recovered index can be behind the sender.
+    // Groups may have left the map, and a recovered index can be behind the sender.
     var changes =
         changesAfter(rows, report.knownEpoch())
-            .filter(all -> all.stream().allMatch(change -> change.removedDisks().isEmpty()));
+            .filter(all -> all.stream().noneMatch(ClusterMapDelta::mayRemoveGroups));
     if (changes.isEmpty() || report.knownEpoch() > epoch(rows)) {
       return read(rows).map(ClusterMap::groups).orElse(List.of());
     }
