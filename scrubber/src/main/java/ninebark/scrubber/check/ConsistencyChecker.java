@@ -427,11 +427,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     var disk = disk(position.disk());
     if (disk.isPresent()) {
       var skipped = new HashSet<GroupId>();
-      for (var group : map.get().groups()) {
-        if (group.uses(position.disk())) {
-          skipped.add(group.id());
-        }
-      }
+      map.get().groupsUsing(position.disk()).forEach(group -> skipped.add(group.id()));
       var page = disk.get().list(position.after(), pageCount);
       storedShards.check(
           disk.get(),

@@ -159,11 +159,11 @@ record ReferencedStripeCheck(
    * @return the suspects that belong to other objects
    */
   List<Suspect> withoutSnapshotFiles(List<Suspect> suspects) throws IOException {
-    var groups = lookup.groups();
+    var map = lookup.map().get();
     var beyondRepair = new HashSet<StripeKey>();
     for (var loss : repairs.losses()) {
-      var group = groups.get(loss.stripe().group());
-      if (group != null && loss.shards().size() > group.scheme().m()) {
+      var group = map.group(loss.stripe().group());
+      if (group.isPresent() && loss.shards().size() > group.get().scheme().m()) {
         beyondRepair.add(loss.stripe());
       }
     }
@@ -175,23 +175,24 @@ record ReferencedStripeCheck(
         LostSnapshotFiles.delete(
             index,
             extent -> {
-              var group = groups.get(extent.group());
+              var group = map.group(extent.group());
               return beyondRepair.contains(keyOf(extent))
-                  || (group != null && !shards(extent, lookup.walk(group)).areEnoughFor(extent));
+                  || (group.isPresent()
+                      && !shards(extent, lookup.walk(group.get())).areEnoughFor(extent));
             });
     return suspects.stream().filter(each -> !deleted.contains(each.extent.stripe())).toList();
   }
 
   /** Returns those that the index still references and that still have too few shards. */
   List<LostStripe> lost(List<Suspect> suspects) throws IOException {
-    var groups = lookup.groups();
+    var map = lookup.map().get();
     var lost = new ArrayList<LostStripe>();
     var checked = new HashSet<Extent>();
     for (var stripe : suspects) {
       if (!checked.add(stripe.extent) || !isReferenced(stripe.extent)) {
         continue;
       }
-      var group = Optional.ofNullable(groups.get(stripe.extent.group()));
+      var group = map.group(stripe.extent.group());
       var shards = group.map(known -> shards(stripe.extent, lookup.walk(known)));
       if (shards.filter(found -> found.areEnoughFor(stripe.extent)).isEmpty()) {
         var owner = shards.flatMap(found -> owner(group.get(), stripe, found.held));

@@ -1,16 +1,13 @@
 package ninebark.scrubber.check;
 
 import java.io.IOException;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import ninebark.erasure.ShardSet;
 import ninebark.scrubber.state.StripeKey;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
-import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardDisk;
@@ -20,14 +17,6 @@ import ninebark.storagenode.ShardMissingException;
 
 /** Finds shards on the disks that the cluster map assigns. Threads: safe for any number. */
 record ShardLookup(Supplier<ClusterMap> map, Function<DiskId, Optional<ShardDisk>> disks) {
-  long epoch() {
-    return map.get().epoch();
-  }
-
-  Map<GroupId, PlacementGroup> groups() {
-    return map.get().groups().stream().collect(Collectors.toMap(PlacementGroup::id, one -> one));
-  }
-
   GroupWalk walk(PlacementGroup group) {
     return new GroupWalk(group, disks);
   }

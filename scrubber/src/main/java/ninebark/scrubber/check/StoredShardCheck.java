@@ -7,7 +7,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.metadata.Command;
@@ -17,7 +16,7 @@ import ninebark.metadata.RestoreHold;
 import ninebark.metadata.StoreTime;
 import ninebark.scrubber.state.CheckTally;
 import ninebark.scrubber.state.CheckTally.Count;
-import ninebark.storagenode.GroupId;
+import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
@@ -64,16 +63,13 @@ record StoredShardCheck(ShardLookup lookup, Index index, InstantSource clock) {
     }
     var orphans = new ArrayList<ShardKey>();
     var misplaced = new ArrayList<ShardKey>();
-    long epoch = lookup.epoch();
-    var groups = lookup.groups();
+    var map = lookup.map().get();
     for (var shard : shards) {
       var key = shard.key();
       tally.add(Count.STORED_SHARDS, 1).add(Count.STORED_BYTES, shard.shardBytes());
       if (referenced.contains(key.stripe())) {
         // A shard that is being moved is the rebalancer's.
-        if (group(groups, key)
-            .filter(one -> one.disksOf(key.shard()).contains(disk.id()))
-            .isEmpty()) {
+        if (group(map, key).filter(one -> one.disksOf(key.shard()).contains(disk.id())).isEmpty()) {
           misplaced.add(key);
         }
       } else if (behindWatermark.contains(key.stripe())) {
@@ -90,7 +86,7 @@ record StoredShardCheck(ShardLookup lookup, Index index, InstantSource clock) {
     }
     if (!misplaced.isEmpty()) {
       tally.add(Count.MISPLACED_SHARDS, misplaced.size());
-      moveBack(disk, misplaced, groups, epoch, tally);
+      moveBack(disk, misplaced, map, tally);
     }
   }
 
@@ -105,24 +101,17 @@ record StoredShardCheck(ShardLookup lookup, Index index, InstantSource clock) {
     return behind;
   }
 
-  private static Optional<PlacementGroup> group(
-      Map<GroupId, PlacementGroup> groups, ShardKey shard) {
-    return Optional.ofNullable(groups.get(shard.group()))
-        .filter(group -> shard.shard() < group.disks().size());
+  private static Optional<PlacementGroup> group(ClusterMap map, ShardKey shard) {
+    return map.group(shard.group()).filter(group -> shard.shard() < group.disks().size());
   }
 
   private boolean isCurrent(long epoch) throws IOException {
     return index.query(new Query.ReadClusterMap()).filter(now -> now.epoch() == epoch).isPresent();
   }
 
-  private void moveBack(
-      ShardDisk disk,
-      List<ShardKey> misplaced,
-      Map<GroupId, PlacementGroup> groups,
-      long epoch,
-      CheckTally tally)
+  private void moveBack(ShardDisk disk, List<ShardKey> misplaced, ClusterMap map, CheckTally tally)
       throws IOException, InterruptedException {
-    if (!isCurrent(epoch)) {
+    if (!isCurrent(map.epoch())) {
       LOG.info("disk {}: misplaced shards wait, the cluster map changes", disk.id());
       return;
     }
@@ -130,7 +119,7 @@ record StoredShardCheck(ShardLookup lookup, Index index, InstantSource clock) {
     var tasks = new TaskRunner(lookup.disks());
     var moved = new ArrayList<ShardKey>();
     for (var shard : misplaced) {
-      var assigned = group(groups, shard).map(group -> group.disks().get(shard.shard()));
+      var assigned = group(map, shard).map(group -> group.disks().get(shard.shard()));
       if (assigned.isEmpty()) {
         LOG.error("disk {}: the cluster map has no disk for shard {}", disk.id(), shard);
         continue;
@@ -148,7 +137,7 @@ record StoredShardCheck(ShardLookup lookup, Index index, InstantSource clock) {
       }
     }
     // After a change of the map this disk may be the assigned one, and a move may rely on it.
-    if (!moved.isEmpty() && isCurrent(epoch)) {
+    if (!moved.isEmpty() && isCurrent(map.epoch())) {
       disk.erase(moved);
       LOG.info("disk {}: {} misplaced shards are on their assigned disks", disk.id(), moved.size());
     }

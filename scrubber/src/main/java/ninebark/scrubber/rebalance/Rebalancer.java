@@ -207,13 +207,21 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
     // Moves that only wait for their end do not use the disks.
     int atOnce =
         Parallelism.scaled(config.groupsAtOnce(), map.get().disks().size()) + emptiedGroupCount();
-    if (Relocation.nextWithinSpace(map.get(), this::statusOf, atOnce).isPresent()) {
+    var before = map.get();
+    var next = Relocation.nextWithinSpace(before, this::statusOf, atOnce);
+    if (next.isPresent()) {
       change(
           current ->
-              Relocation.nextWithinSpace(current, this::statusOf, atOnce)
+              (current.epoch() == before.epoch()
+                      ? next
+                      : Relocation.nextWithinSpace(current, this::statusOf, atOnce))
                   .<Relocation.Result>map(Relocation.Result.Planned::new)
                   .orElseGet(() -> new Relocation.Result.Refused("there is nothing to move")));
     }
+  }
+
+  private boolean isPlanned(ShardMove move) {
+    return map.get().group(move.group()).filter(now -> now.shardMoves().contains(move)).isPresent();
   }
 
   private Map<ShardMove, ShardMover.TurnResult> move(Set<ShardMove> shardMoves)
@@ -223,8 +231,7 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
     Map<ShardMove, ShardMover.TurnResult> found = new ConcurrentHashMap<>();
     List<Runnable> turns = new ArrayList<>();
     for (var move : shardMoves) {
-      turns.add(
-          () -> found.put(move, mover.move(move, () -> map.get().shardMoves().contains(move))));
+      turns.add(() -> found.put(move, mover.move(move, () -> isPlanned(move))));
     }
     ParallelTasks.VIRTUAL.all(turns);
     if (Thread.interrupted()) {

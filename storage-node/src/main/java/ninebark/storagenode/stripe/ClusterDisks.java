@@ -4,12 +4,14 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
@@ -32,10 +34,17 @@ final class ClusterDisks {
   /** Disks are short of space if less than this part of their total size is free. */
   private static final int SHORTAGE_DIVISOR = 10;
 
+  /** The size of a {@link #sample}, and the number of successive stripes that get the same one. */
+  private static final int SAMPLE_SIZE = 64;
+
+  /** Fewer samples would save too little. */
+  private static final int MIN_SAMPLE_COUNT = 4;
+
   private final Supplier<ClusterMap> map;
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final DiskUsage usage;
   final DiskHealth health;
+  private final AtomicLong stripeCount = new AtomicLong();
   private volatile StrongGroups strong = new StrongGroups(-1, Set.of());
 
   private record StrongGroups(long epoch, Set<GroupId> ids) {}
@@ -132,8 +141,37 @@ final class ClusterDisks {
         || safety(group).isSafe(holders);
   }
 
+  /** Counts a new stripe, and returns its number for {@link #sample}. */
+  long nextStripeNumber() {
+    return stripeCount.getAndIncrement();
+  }
+
+  /**
+   * Returns a few of the many groups of a large cluster, which survive the loss of a machine; none
+   * if the groups are few anyway. The samples take turns, so all groups are used equally. Stripes
+   * that are written at the same time get the same sample, so that they can share a batch.
+   */
+  List<PlacementGroup> sample(List<PlacementGroup> groups, long stripeNumber) {
+    int count = groups.size() / SAMPLE_SIZE;
+    if (count < MIN_SAMPLE_COUNT) {
+      return List.of();
+    }
+    var ids = strongGroups();
+    return IntStream.iterate(
+            (int) (stripeNumber / SAMPLE_SIZE % count), at -> at < groups.size(), at -> at + count)
+        .mapToObj(groups::get)
+        .filter(group -> ids.contains(group.id()))
+        .toList();
+  }
+
   /** Returns those of the groups that survive the loss of a machine, or all if none does. */
   List<PlacementGroup> strongest(List<PlacementGroup> groups) {
+    var ids = strongGroups();
+    var found = groups.stream().filter(group -> ids.contains(group.id())).toList();
+    return found.isEmpty() ? groups : found;
+  }
+
+  private Set<GroupId> strongGroups() {
     var now = map.get();
     if (strong.epoch != now.epoch()) {
       strong =
@@ -144,9 +182,7 @@ final class ClusterDisks {
                   .map(PlacementGroup::id)
                   .collect(Collectors.toSet()));
     }
-    var ids = strong.ids;
-    var found = groups.stream().filter(group -> ids.contains(group.id())).toList();
-    return found.isEmpty() ? groups : found;
+    return strong.ids;
   }
 
   WriteSafety safety(PlacementGroup group) {

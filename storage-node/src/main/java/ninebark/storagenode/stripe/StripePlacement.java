@@ -48,6 +48,7 @@ final class StripePlacement {
   private final Optional<Packs.Target> pack;
   private final boolean mayShorten;
   private final boolean mayUseHeadroom;
+  private final long number;
 
   /** Disks that did not store a shard of this stripe; further attempts avoid them. */
   final Set<DiskId> failed = new HashSet<>();
@@ -101,6 +102,7 @@ final class StripePlacement {
     this.usual = usual;
     this.pack = pack;
     this.mayShorten = mayShorten;
+    number = store.disks.nextStripeNumber();
     mayUseHeadroom = owner.isSnapshot() || pack.filter(Packs.Target::freesSpace).isPresent();
   }
 
@@ -142,9 +144,11 @@ final class StripePlacement {
 
   /** Returns true if another attempt could store all shards of the usual shape. */
   boolean hasCompleteGroup() {
-    return withoutOutliers()
-        .filter(plan -> plan.shape.equals(usual) && plan.missing().findAny().isEmpty())
-        .isPresent();
+    return withoutOutliers().filter(this::isComplete).isPresent();
+  }
+
+  private boolean isComplete(Plan plan) {
+    return plan.shape.equals(usual) && plan.missing().findAny().isEmpty();
   }
 
   /**
@@ -178,6 +182,11 @@ final class StripePlacement {
     var answers = new HashMap<DiskId, Boolean>();
     Predicate<DiskId> takesWrites = disk -> answers.computeIfAbsent(disk, isUsable::test);
     var groups = groups();
+    // In a large cluster, the cost of a stripe must not grow with the number of groups.
+    var sampled = plan(store.disks.sample(groups, number), takesWrites).filter(this::isComplete);
+    if (sampled.isPresent()) {
+      return sampled;
+    }
     var strongest = store.disks.strongest(groups);
     // Weaker groups exist only until rebalancing has spread them, and the status reports them.
     return plan(strongest, takesWrites)
