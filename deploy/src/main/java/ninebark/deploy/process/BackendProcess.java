@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import ninebark.deploy.membership.Admission;
 import ninebark.deploy.membership.MemberState;
 import ninebark.deploy.membership.MemberSurvey;
@@ -91,7 +92,11 @@ public final class BackendProcess implements ServerProcess {
             ListenerCertificates.open(config.tls(), meters),
             new AdminServer.Monitoring(
                 root,
-                () -> reads.flatMap(ReadProbe::problem).stream().toList(),
+                () ->
+                    Stream.concat(
+                            reads.flatMap(ReadProbe::problem).stream(),
+                            place.member().reasonNotReady().stream())
+                        .toList(),
                 meters::scrape,
                 MetricsToken.obtain(inputs.environment(), root)),
             Optional.empty(),
@@ -99,6 +104,7 @@ public final class BackendProcess implements ServerProcess {
     resources.add(() -> admin.close(Duration.ZERO));
     voter.ifPresent(VoterUpkeep::start);
     MemberState.announce(place.memberServer(), /* isChanging= */ false);
+    place.member().awaitDisks();
   }
 
   /** A replica that founds a cluster also creates the keys of the root account for the gateways. */

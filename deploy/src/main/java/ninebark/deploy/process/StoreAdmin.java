@@ -219,7 +219,8 @@ final class StoreAdmin {
             : Optional.empty());
   }
 
-  void start() throws IOException {
+  void start() throws IOException, ConfigException {
+    boolean hasNewDisks = data.member().flatMap(Member::reasonNotReady).isPresent();
     alerter.watch(data.index, data.rootKeys, this::findingsForAlerts, status::incarnations);
     durability.start();
     bucketSizes.start();
@@ -237,6 +238,10 @@ final class StoreAdmin {
             members.map(Admission.Cluster.class::cast));
     data.memberServer.admitWith(new Admission(data.keys, Optional.of(running)));
     MemberState.announce(data.memberServer, /* isChanging= */ false);
+    if (hasNewDisks) {
+      members.orElseThrow().member().awaitDisks();
+      members.get().changes().applyConfiguration();
+    }
   }
 
   /** The status of a single server takes its index for working, even if that drive hangs. */
@@ -265,11 +270,12 @@ final class StoreAdmin {
     return new MapUpkeep(
         list.changes(),
         () -> {
-          list.changes().updateOwnDisks(list.member().file());
+          list.consent().reportOwn(list.member().file());
           // The first round may run during the start, which cannot be restarted.
           if (hasRun.getAndSet(true)) {
             data.memberServer.leaveIfAlone(list::obstacleToLeaving);
           }
+          return list.member().file().get().newDisks().isEmpty();
         },
         list.earlierCodes(),
         workers.isBackgroundLeader);
@@ -603,7 +609,11 @@ final class StoreAdmin {
   }
 
   private List<String> reasonsNotReady(ReadProbe reads) {
-    return Stream.of(reads.problem(), data.index.stall(), status.reasonNotReady())
+    return Stream.of(
+            reads.problem(),
+            data.index.stall(),
+            status.reasonNotReady(),
+            data.member().flatMap(Member::reasonNotReady))
         .flatMap(Optional::stream)
         .toList();
   }

@@ -107,8 +107,13 @@ class JoiningTest {
         Optional.of(
             new Admission.Cluster() {
               @Override
-              public Set<DiskId> addDisks(Machine machine, List<DiskLocation> disks) {
-                return Set.of();
+              public boolean isGrowing() {
+                return false;
+              }
+
+              @Override
+              public Optional<Set<DiskId>> addDisks(Machine machine, List<DiskLocation> disks) {
+                return Optional.of(Set.of());
               }
 
               @Override

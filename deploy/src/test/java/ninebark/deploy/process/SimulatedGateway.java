@@ -186,11 +186,13 @@ public final class SimulatedGateway {
             new MinioApi.StartedStore(new AlwaysReady(), Optional.empty(), Optional.empty()));
     var changes = new MapChanges(index, map, config, this::machines);
     earlierCodes = workers.earlierCodes();
-    var self = member(inputs.name(), "az-1");
     var upkeep =
         new MapUpkeep(
             changes,
-            () -> changes.updateDisks(self, List.of()),
+            () -> {
+              map.refresh();
+              return true;
+            },
             earlierCodes,
             workers.isBackgroundLeader);
     diskPages =

@@ -18,6 +18,7 @@ import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.trust.Credential;
 import ninebark.storagenode.trust.MemberKeys;
 import ninebark.storagenode.trust.PeerLimits;
+import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,11 +66,15 @@ public record Admission(StoreKeys keys, Optional<Gateway> gateway) {
     Optional<String> removeReplaced(Machine machine) throws IOException;
 
     /**
-     * Adds new disks of a member to the cluster map, and returns all its disks in that map.
+     * Asks for new disks of a member to be added to the cluster map. The request is idempotent.
      *
-     * @throws IOException with the reason if they are not added now
+     * @return all its disks in that map; empty while some wait for their turn
+     * @throws IOException with the reason if they will not be added
      */
-    Set<DiskId> addDisks(Machine machine, List<DiskLocation> disks) throws IOException;
+    Optional<Set<DiskId>> addDisks(Machine machine, List<DiskLocation> disks) throws IOException;
+
+    /** Returns true if the disks of an admitted machine are not in the cluster map yet. */
+    boolean isGrowing();
   }
 
   /** The conditions of a store for becoming a cluster, and for members with only some roles. */
@@ -173,13 +178,21 @@ public record Admission(StoreKeys keys, Optional<Gateway> gateway) {
     }
     requireReachable(inviter, added);
     var removed = new Machines(granted.replaced().stream().map(Machine::removed).toList());
+    // The preview of one machine in a crowd would be wrong, and would keep the next ones waiting.
+    boolean needsNoReview =
+        granted.invitation().isEmpty()
+            && added.has(ProcessRole.STORAGE)
+            && granted.replaced().isEmpty()
+            && running.cluster.filter(Cluster::isGrowing).isPresent();
     var result =
-        running.review.check(
-            file.get().self(),
-            machines.merge(removed).with(added),
-            added,
-            PeerLimits.limitDisks(applicant.drives(), PeerLimits::limit),
-            granted.acceptedLosses());
+        needsNoReview
+            ? "Its drives are added together with those of other new machines."
+            : running.review.check(
+                file.get().self(),
+                machines.merge(removed).with(added),
+                added,
+                PeerLimits.limitDisks(applicant.drives(), PeerLimits::limit),
+                granted.acceptedLosses());
     markUsed(file, granted.invitation(), added);
     if (isSingleServer) {
       file.update(now -> now.with(Membership.Stage.CONVERTING));

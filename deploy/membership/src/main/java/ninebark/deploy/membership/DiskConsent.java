@@ -13,13 +13,13 @@ import ninebark.storagenode.trust.PeerLimits;
 import ninebark.storagenode.units.Amounts;
 
 /**
- * Adds the disks that another member reports, as far as the owner has agreed; see {@link
- * WaitingDisks}. A key holder needs no consent, because it could write the cluster map itself.
+ * Records the disks that members report, and the owner's consent to them, as {@link WaitingDisks}.
+ * A report plans nothing, so it returns at once, and may be repeated at any gateway.
  *
  * <p>Threads: safe.
  */
 public final class DiskConsent {
-  private static final String COMMAND = "'ninebark node accept' with %s";
+  static final String COMMAND = "'ninebark node accept' with %s";
 
   private final MapChanges changes;
   private final PeerLimits.Rate announcements = PeerLimits.announcements();
@@ -53,31 +53,40 @@ public final class DiskConsent {
   }
 
   /** See {@link Admission.Cluster#addDisks}. */
-  Set<DiskId> report(Machine machine, List<DiskLocation> reported) throws IOException {
-    if (machine.holdsKeys()) {
-      return changes.updateDisks(machine, reported);
-    }
-    var row = WaitingDisks.read(changes.index(), machine);
+  Optional<Set<DiskId>> report(Machine machine, List<DiskLocation> reported) throws IOException {
     var disks = notInMap(reported);
+    // Disks that the configuration rules out are refused at once.
+    var _ = changes.label(machine, disks);
+    var row = WaitingDisks.read(changes.index(), machine);
     if (!disks.equals(row.disks())) {
-      if (!announcements.allows(machine.key())) {
+      if (!machine.holdsKeys() && !announcements.allows(machine.key())) {
         throw new IOException("this machine has reported other disks too often");
       }
-      // The machine's real disks may differ from the drives that it has named in its application.
-      if (row.consent().isPresent()
-          && changes.disksOf(machine).isEmpty()
-          && JoinReview.refusal(changes.preview(machine, disks), row.consent().get(), COMMAND)
-              .isEmpty()) {
-        return add(machine, disks);
-      }
-      new WaitingDisks(Optional.empty(), disks).save(changes.index(), machine);
+      row = WaitingDisks.update(changes.index(), machine, now -> now.reported(machine, disks));
     }
-    if (!disks.isEmpty()) {
+
+    if (disks.isEmpty()) {
+      return Optional.of(changes.disksOf(machine));
+    }
+    if (row.needsOwner()) {
       throw new IOException(
           "they need the owner's consent; run 'ninebark node accept %s' on a gateway"
               .formatted(machine.name()));
     }
-    return changes.disksOf(machine);
+    changes.index().activity().noteDemand();
+    return Optional.empty();
+  }
+
+  /** Reports the new disks of this machine, and updates its file once the map has them. */
+  public void reportOwn(MembershipFile file) throws IOException {
+    var own = file.get();
+    var inMap =
+        notInMap(own.joiningDisks()).isEmpty()
+            ? Optional.of(changes.disksOf(own.self()))
+            : report(own.self(), own.joiningDisks());
+    if (inMap.isPresent()) {
+      file.update(now -> now.withDisksInMap(inMap.get()));
+    }
   }
 
   /**
@@ -97,13 +106,14 @@ public final class DiskConsent {
     if (refusal.isPresent()) {
       throw new IllegalArgumentException(machine.name() + ": " + refusal.get());
     }
-    var _ = add(machine, disks);
+    new WaitingDisks(Optional.of(accepted), disks).save(changes.index(), machine);
     return offer;
   }
 
   private Offer offer(Machine machine, List<DiskLocation> disks) throws IOException {
     return new Offer(
-        disks.stream().map(DiskLocation::drive).toList(), changes.preview(machine, disks));
+        disks.stream().map(DiskLocation::drive).toList(),
+        changes.preview(changes.label(machine, disks)));
   }
 
   private List<DiskLocation> waiting(Machine machine) throws IOException {
@@ -119,11 +129,5 @@ public final class DiskConsent {
   private List<DiskLocation> notInMap(List<DiskLocation> disks) throws IOException {
     var map = changes.map().refresh();
     return disks.stream().filter(disk -> map.location(disk.disk()).isEmpty()).toList();
-  }
-
-  private Set<DiskId> add(Machine machine, List<DiskLocation> disks) throws IOException {
-    var inMap = changes.updateDisks(machine, disks);
-    WaitingDisks.NONE.save(changes.index(), machine);
-    return inMap;
   }
 }

@@ -39,7 +39,13 @@ public record ListChanges(
   }
 
   @Override
-  public Set<DiskId> addDisks(Machine machine, List<DiskLocation> joining) throws IOException {
+  public boolean isGrowing() {
+    return !changes.membersWithoutDisks().isEmpty();
+  }
+
+  @Override
+  public Optional<Set<DiskId>> addDisks(Machine machine, List<DiskLocation> joining)
+      throws IOException {
     return consent.report(machine, joining);
   }
 

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * present leader, or the members may have new addresses. Each request also brings the sender's own
  * address to the receiver.
  *
- * <p>Threads: one at a time, except for {@link #askForLists}.
+ * <p>Threads: one at a time, except for {@link #askForLists} and {@link #wereDisksRefused}.
  */
 final class ListExchange {
   private static final Logger LOG = LoggerFactory.getLogger(ListExchange.class);
@@ -47,7 +47,7 @@ final class ListExchange {
   private final Map<String, Long> announced = new HashMap<>();
 
   private long silentPollCount;
-  private String loggedRefusal = "";
+  private volatile String loggedRefusal = "";
 
   /**
    * @param namedPeers further addresses at which the operator expects members
@@ -162,6 +162,11 @@ final class ListExchange {
       file.update(now -> now.withDisksInMap(inMap.get()));
     }
     return inMap.isPresent();
+  }
+
+  /** Returns true if a gateway has given a reason for not adding this machine's new disks. */
+  boolean wereDisksRefused() {
+    return !loggedRefusal.isEmpty();
   }
 
   private Greeting greeting() {

@@ -24,19 +24,28 @@ import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.planner.DeviceClasses;
 import ninebark.storagenode.planner.StorePlanner;
 import ninebark.storagenode.trust.PeerLimits;
+import ninebark.storagenode.trust.ProcessRole;
 import ninebark.storagenode.wire.StorageNodes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes the changes of the cluster map that follow from the list of members. Any gateway may
- * make them at any time, because each change is conditional and idempotent.
+ * Publishes the changes of the cluster map that follow from the list of members. Each change is
+ * conditional and idempotent, so any gateway could make it. But a plan takes seconds in a large
+ * cluster, so only the background leader does ({@link MapUpkeep}). The exception is a starting
+ * gateway, which provides the storage classes of its own configuration.
  */
 public record MapChanges(
     Index index, CurrentClusterMap map, NinebarkConfig config, Supplier<Machines> machines) {
   private static final Logger LOG = LoggerFactory.getLogger(MapChanges.class);
 
-  /** Opens the map for a starting gateway, with its own disks and with the best codes for all. */
+  /** A starting gateway competes with the background work, which changes the map in bursts. */
+  private static final int ATTEMPTS_AT_START = 100;
+
+  /** The background leader has few competitors, and tries again in its next round. */
+  static final int ATTEMPTS = 3;
+
+  /** Opens the map for a starting gateway. */
   public static MapChanges open(
       Member member, Index index, StorageNodes nodes, NinebarkConfig config)
       throws IOException, ConfigException {
@@ -51,13 +60,19 @@ public record MapChanges(
     if (!machines.isConverted()) {
 
       changes.publish(
+          ATTEMPTS_AT_START,
           now ->
               now.domains().isSingleServer()
                   ? ClusterPlan.ofFirstMember(now, config, self.name(), self.az())
                   : now);
     }
-    changes.updateOwnDisks(member.file());
-    changes.updateCodes();
+    // Disks that were refused get a new chance, because the owner may have removed the reason.
+    var _ = WaitingDisks.update(index, self, row -> row.needsOwner() ? WaitingDisks.NONE : row);
+    // The configuration may need the new disks, so it is applied only when those are added.
+    new DiskConsent(changes).reportOwn(member.file());
+    if (member.file().get().newDisks().isEmpty()) {
+      changes.applyConfiguration();
+    }
     ClusterMapUpdate.warnOfUnknownDisks(map.get(), config);
     return changes;
   }
@@ -103,55 +118,62 @@ public record MapChanges(
             ClusterPlan.ofFounders(member.identity().cluster(), locations, config));
   }
 
-  /** Updates the map with the disks of this machine, and its file with those in the map. */
-  public void updateOwnDisks(MembershipFile file) throws IOException {
-    var inMap = updateDisks(file.get().self(), file.get().joiningDisks());
-    file.update(now -> now.withDisksInMap(inMap));
-  }
-
   /**
-   * Adds the new disks of a member, and gives up those of removed machines.
+   * Adds disks, and gives up those of removed machines.
    *
-   * @return all disks of that member in the map
+   * @param joining results of {@link #label}
    */
-  public Set<DiskId> updateDisks(Machine machine, List<DiskLocation> joining) throws IOException {
+  void followList(List<DiskLocation> joining) throws IOException {
     try {
-      var labelled = label(machine, joining);
       publish(
+          ATTEMPTS,
           now -> {
-            var changed = MemberMap.follow(now, machines.get(), labelled);
+            var changed = MemberMap.follow(now, machines.get(), joining);
             return changed.isPresent() ? planning().plan(now, changed.get()) : now;
           });
     } catch (ConfigException unusable) {
-      throw new IOException(unusable.getMessage(), unusable);
+      throw new UnusableDisksException(unusable.getMessage());
     }
-    return disksOf(machine);
   }
 
-  /** Returns the result that new disks of a member would have. They must not be in the map yet. */
-  Addition preview(Machine machine, List<DiskLocation> joining) throws IOException {
+  /** Returns the result that {@link #followList} would have. The disks must not be in the map. */
+  Addition preview(List<DiskLocation> joining) throws IOException {
     try {
       var now = map.refresh();
-      var changed = MemberMap.follow(now, machines.get(), label(machine, joining));
+      var changed = MemberMap.follow(now, machines.get(), joining);
       return Addition.of(planning(), now, changed.orElse(now));
     } catch (ConfigException unusable) {
-      throw new IOException(unusable.getMessage(), unusable);
+      throw new UnusableDisksException(unusable.getMessage());
     }
   }
 
   /** The list decides where a disk is, and the configuration its device class. */
-  private List<DiskLocation> label(Machine machine, List<DiskLocation> joining)
-      throws IOException, ConfigException {
+  List<DiskLocation> label(Machine machine, List<DiskLocation> joining) throws IOException {
     var all = new HashSet<>(disksOf(machine));
     joining.forEach(disk -> all.add(disk.disk()));
     if (!joining.isEmpty() && all.size() > PeerLimits.MAX_DISKS) {
-      throw new IOException("a machine can have at most %d disks".formatted(PeerLimits.MAX_DISKS));
+      throw new UnusableDisksException(
+          "a machine can have at most %d disks".formatted(PeerLimits.MAX_DISKS));
     }
-    return DeviceClasses.label(
-        joining.stream()
-            .map(disk -> machine.locate(disk).withDeviceClass(Optional.empty()))
-            .toList(),
-        config.planner());
+    try {
+      return DeviceClasses.label(
+          joining.stream()
+              .map(
+                  disk ->
+                      machine.locate(disk).withDeviceClass(Optional.empty()))
+              .toList(),
+          config.planner());
+    } catch (ConfigException unusable) {
+      throw new UnusableDisksException(unusable.getMessage());
+    }
+  }
+
+  /** Returns the members that should store, but have no disk in the map. */
+  List<Machine> membersWithoutDisks() {
+    var nodes = map.get().disks().stream().map(DiskLocation::node).collect(Collectors.toSet());
+    return machines.get().members(ProcessRole.STORAGE).stream()
+        .filter(one -> !nodes.contains(one.name()))
+        .toList();
   }
 
   Set<DiskId> disksOf(Machine machine) {
@@ -161,9 +183,14 @@ public record MapChanges(
         .collect(Collectors.toSet());
   }
 
+  /** Provides the storage classes that the configuration of a starting gateway names. */
+  public void applyConfiguration() throws IOException, ConfigException {
+    publish(ATTEMPTS_AT_START, now -> planning().plan(now, now));
+  }
+
   /** Chooses the codes for the present disks. */
   public void updateCodes() throws IOException, ConfigException {
-    publish(now -> planning().plan(now, now));
+    publish(ATTEMPTS, now -> planning().plan(now, now));
   }
 
   public Planning planning() {
@@ -180,18 +207,21 @@ public record MapChanges(
     ClusterMap of(ClusterMap map) throws IOException, ConfigException;
   }
 
-  private void publish(Change change) throws IOException, ConfigException {
-    while (true) {
-      var before = map.refresh();
-      var after = change.of(before);
-      if (after.epoch() == before.epoch()) {
-        return;
-      }
-      if (CurrentClusterMap.publish(index, Optional.of(before), after)
-          instanceof Reply.PublishClusterMap.Published) {
-        map.refresh();
-        return;
+  private void publish(int attempts, Change change) throws IOException, ConfigException {
+    try (var _ = map.takeTurn()) {
+      for (int attempt = 0; attempt < attempts; attempt++) {
+        var before = map.refresh();
+        var after = change.of(before);
+        if (after.epoch() == before.epoch()) {
+          return;
+        }
+        if (CurrentClusterMap.publish(index, Optional.of(before), after)
+            instanceof Reply.PublishClusterMap.Published) {
+          map.refresh();
+          return;
+        }
       }
     }
+    throw new IOException("other processes have changed the cluster map during each plan");
   }
 }

@@ -20,18 +20,23 @@ import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.trust.ProcessRole;
 
 /**
- * Makes the cluster map follow the list of members. The background leader gives up and removes the
- * disks of former members, and chooses the codes for those that are left. Every step is derived
- * from the list and the map, so any gateway continues it.
+ * Makes the cluster map follow the list of members. The background leader adds the disks of new
+ * members, gives up and removes those of former members, and chooses the codes for those that are
+ * left. Every step is derived from the list and the map, so any gateway continues it.
  *
  * <p>Threads: one of its own.
  */
 public final class MapUpkeep implements Worker.Owner, AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(3);
+
+  /** The interval while machines are joining, whose start waits for this worker. */
+  private static final Duration JOIN_INTERVAL = Duration.ofMillis(500);
+
   private static final Duration RETRY_INTERVAL = Duration.ofMinutes(5);
 
   private final MapChanges changes;
   private final OwnDisks ownDisks;
+  private final DiskAdditions additions;
   private final EarlierCodes earlierCodes;
   private final BooleanSupplier isBackgroundLeader;
   private final BackgroundLoop loop;
@@ -41,9 +46,10 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
 
   private Deadline nextRetry = Deadline.after(RETRY_INTERVAL);
 
-  /** Calls {@link MapChanges#updateDisks} for this machine, and saves the result. */
+  /** Calls {@link DiskConsent#reportOwn}. */
   public interface OwnDisks {
-    void update() throws IOException;
+    /** Returns true if the map has all disks of this machine. */
+    boolean update() throws IOException;
   }
 
   public MapUpkeep(
@@ -53,6 +59,7 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
       BooleanSupplier isBackgroundLeader) {
     this.changes = changes;
     this.ownDisks = ownDisks;
+    additions = new DiskAdditions(changes);
     this.earlierCodes = earlierCodes;
     this.isBackgroundLeader = isBackgroundLeader;
     loop = new BackgroundLoop("disks of members", Cost.CONSTANT, INTERVAL, this::run);
@@ -64,9 +71,23 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
   }
 
   private Duration run() throws IOException {
-    boolean leads = isBackgroundLeader.getAsBoolean();
-    ownDisks.update();
+    boolean expectsDisks;
+    boolean hasOwnDisks;
+    try {
+      expectsDisks = followList(isBackgroundLeader.getAsBoolean());
+    } finally {
+      // A start waits for this, whatever else fails.
+      hasOwnDisks = ownDisks.update();
+    }
+    return expectsDisks || !hasOwnDisks ? loop.dueIn(JOIN_INTERVAL) : INTERVAL;
+  }
+
+  /** Returns true if further disks are expected soon. */
+  private boolean followList(boolean leads) throws IOException {
+    boolean expectsDisks = false;
     if (leads) {
+      expectsDisks = additions.run();
+      changes.followList(List.of());
       var released = MemberMap.released(changes.map().get(), changes.machines().get());
       if (!released.isEmpty()) {
         var _ = changes.map().change(now -> Relocation.remove(now, released));
@@ -76,7 +97,7 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
     }
     earlierCodes.measure();
     earlierCodes.keepUsedGroupsOpen(leads);
-    return INTERVAL;
+    return expectsDisks;
   }
 
   private void followRacks() throws IOException {

@@ -20,6 +20,7 @@ import ninebark.deploy.status.MemberStatus;
 import ninebark.metadata.Index;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
@@ -50,6 +51,14 @@ public final class Member implements Worker.Owner, AutoCloseable {
   /** In a large cluster, all storage nodes together ask for the list twenty times a second. */
   private static final Duration INTERVAL_PER_MEMBER = Duration.ofMillis(50);
 
+  /** The interval while the start waits for new disks to be added. */
+  private static final Duration JOIN_INTERVAL = Duration.ofSeconds(1);
+
+  private static final Duration READY_POLL_INTERVAL = Duration.ofMillis(100);
+
+  /** The disks that are in use must not be kept from a restart for longer by further ones. */
+  private static final Duration FURTHER_DISKS_TIMEOUT = Duration.ofMinutes(1);
+
   private final DataFolder folder;
   private final NinebarkConfig config;
   private final MembershipFile file;
@@ -65,6 +74,10 @@ public final class Member implements Worker.Owner, AutoCloseable {
   private volatile Optional<Deadline> listExpiry = Optional.of(Deadline.after(Duration.ZERO));
 
   private volatile boolean mustReportDisks;
+
+  /** Empty until the start has come to {@link #awaitDisks}. */
+  private volatile Optional<Deadline> furtherDisksDeadline = Optional.empty();
+
   private boolean isRestarting;
   private volatile Map<String, Integer> waitingDiskCounts = Map.of();
   private Deadline nextProbe = Deadline.after(Duration.ZERO);
@@ -185,8 +198,38 @@ public final class Member implements Worker.Owner, AutoCloseable {
     if (mustReportDisks || !survey.silentGateways().isEmpty()) {
       activity.noteDemand();
     }
+    if (mustReportDisks && !exchange.wereDisksRefused() && reasonNotReady().isPresent()) {
+      return JOIN_INTERVAL;
+    }
     loop.dueIn(Activity.PEER_INTERVAL);
     return INTERVAL.plus(INTERVAL_PER_MEMBER.multipliedBy(machines().members().size()));
+  }
+
+  /**
+   * Returns a reason while the cluster does not use the new disks of this machine. A machine that
+   * already has disks in use waits for further ones only briefly, and not for the owner's consent.
+   */
+  public Optional<String> reasonNotReady() {
+    var own = file.get();
+    boolean isInUse = own.newDisks().size() < own.disks().size();
+    boolean waits =
+        !own.newDisks().isEmpty()
+            && !(isInUse
+                && (exchange.wereDisksRefused()
+                    || furtherDisksDeadline.filter(end -> end.left().isZero()).isPresent()));
+    return Optional.of("the cluster does not use the new drives of this machine yet")
+        .filter(_ -> waits);
+  }
+
+  /** Returns when there is no {@link #reasonNotReady}. */
+  public void awaitDisks() throws IOException {
+    if (reasonNotReady().isPresent()) {
+      LOG.info("waiting until the cluster uses the new drives of this machine");
+    }
+    furtherDisksDeadline = Optional.of(Deadline.after(FURTHER_DISKS_TIMEOUT));
+    while (reasonNotReady().isPresent()) {
+      Interruptibly.sleep(READY_POLL_INTERVAL, "interrupted while waiting for the new drives");
+    }
   }
 
   /** The owner withdraws a disk that waits for consent by no longer listing its folder. */

@@ -24,7 +24,7 @@ public final class MemberMap {
   private MemberMap() {}
 
   /**
-   * Returns the map with the new disks of a member, and with those of removed machines marked as
+   * Returns the map with the new disks of members, and with those of removed machines marked as
    * failed; empty if nothing changes.
    *
    * <p>The disks of a removed machine wait for a member of their AZ that has not added its disks
@@ -68,7 +68,7 @@ public final class MemberMap {
       case Relocation.Result.Planned(var after) ->
           Optional.of(map.next(after.disks(), after.groups(), draining, after.balancing(), failed));
       case Relocation.Result.Refused(var reason) ->
-          throw new IOException("the disks of this machine cannot join: " + reason);
+          throw new UnusableDisksException("the disks of this machine cannot join: " + reason);
     };
   }
 

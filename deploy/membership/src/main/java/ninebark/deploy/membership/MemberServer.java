@@ -304,7 +304,7 @@ public final class MemberServer implements AutoCloseable {
       var cluster = admission.flatMap(Admission::cluster);
       if (greeting.newDisks().isPresent() && cluster.isPresent()) {
         var disks = PeerLimits.limitDisks(greeting.newDisks().get(), PeerLimits::limit);
-        return list.withDisks(cluster.get().addDisks(caller, disks));
+        return cluster.get().addDisks(caller, disks).map(list::withDisks).orElse(list);
       }
       return greeting.isStarting() && client.probe(caller, keys()) == MemberClient.Presence.RUNNING
           ? list.withRunningTwin()

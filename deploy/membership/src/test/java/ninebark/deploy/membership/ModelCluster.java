@@ -271,8 +271,13 @@ final class ModelCluster implements AutoCloseable {
     }
 
     @Override
-    public Set<DiskId> addDisks(Machine owner, List<DiskLocation> disks) {
-      return Set.of();
+    public boolean isGrowing() {
+      return false;
+    }
+
+    @Override
+    public Optional<Set<DiskId>> addDisks(Machine owner, List<DiskLocation> disks) {
+      return Optional.of(Set.of());
     }
   }
 
