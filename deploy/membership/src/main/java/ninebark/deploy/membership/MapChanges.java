@@ -158,9 +158,7 @@ public record MapChanges(
     try {
       return DeviceClasses.label(
           joining.stream()
-              .map(
-                  disk ->
-                      machine.locate(disk).withDeviceClass(Optional.empty()))
+              .map(disk -> machine.locate(disk).withDeviceClass(Optional.empty()))
               .toList(),
           config.planner());
     } catch (ConfigException unusable) {

@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.placement.GroupChoice;
@@ -118,6 +119,8 @@ final class UsableSpace {
   /** Returns the sum of the shard lengths of all stripes that fit. */
   private long fill(List<PlacementGroup> groups) {
     var open = new ArrayList<>(groups);
+    var places = new HashMap<GroupId, Integer>();
+    open.forEach(group -> places.put(group.id(), places.size()));
     var random = new SplittableRandom(0);
     int steps =
         Math.clamp(MAX_STEPS / Math.max(1, disks.size()), MIN_STEPS_PER_DISK, STEPS_PER_DISK);
@@ -134,7 +137,11 @@ final class UsableSpace {
               });
       filled += bytes;
       if (bytes < step) {
-        open.removeIf(other -> other.id().value() == group.id().value());
+        // The last group takes its place, because a search would make the fill quadratic.
+        int place = places.get(group.id());
+        places.put(open.getLast().id(), place);
+        open.set(place, open.getLast());
+        open.removeLast();
       }
     }
     return filled;
