@@ -90,6 +90,16 @@ class PlanCommandTest {
   }
 
   @Test
+  void a_cluster_that_is_too_large_gets_warnings_with_remedies() {
+    var printed =
+        output("plan --nodes 102 --azs 3 --drives 4 --drive-size 200TB --objects 40G", true);
+
+    assertThat(printed.replace('\n', ' '))
+        .containsPattern("'compaction of packs' is due[^:]*expire by age")
+        .contains("built for up to 100 machines and 2400 drives");
+  }
+
+  @Test
   void eight_full_drives_re_encode_large_uploads_of_50_megabytes_a_second_around_the_clock()
       throws Exception {
     var store =

@@ -56,7 +56,12 @@ public record ParityTable(Plan plan) {
         addRow(table, plan.hasConfiguredScheme() ? "(configured)" : "(default)", byGoal);
       }
     }
-    return table.text() + "\n" + explanation(byGoal);
+    return table.text()
+        + "\n"
+        + explanation(byGoal)
+        + PlanText.sizeWarning(plan.installation())
+            .map(text -> PlanText.wrap("WARNING: " + text))
+            .orElse("");
   }
 
   private static int parity(Plan one) {

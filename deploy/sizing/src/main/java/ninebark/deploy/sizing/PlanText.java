@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.text.Table;
 import ninebark.metadata.Content;
@@ -19,6 +20,11 @@ public record PlanText(Plan plan) {
 
   /** Above this share, requests wait in the queues of the drives, and a rebuild has no room. */
   private static final double ADVISED_BUSY_SHARE = 0.8;
+
+  /** The size from which the limits in LIMITS.md come near. */
+  private static final int MAX_NODES = 100;
+
+  private static final int MAX_DRIVES = 24 * MAX_NODES;
 
   private static final List<String> UNITS = List.of("B", "kB", "MB", "GB", "TB", "PB", "EB");
 
@@ -193,9 +199,12 @@ public record PlanText(Plan plan) {
         .forEach(
             pass ->
                 warnings.add(
-                    "The work '%s' is due every %s, but takes %s."
+                    "The work '%s' is due every %s, but takes %s. %s"
                         .formatted(
-                            pass.name(), Amounts.span(pass.interval()), time(pass.seconds()))));
+                            pass.name(),
+                            Amounts.span(pass.interval()),
+                            time(pass.seconds()),
+                            remedy(pass))));
     if (plan.busyShare() > 1
         || plan.linkShare() > 1
         || plan.azShare() > 1
@@ -218,6 +227,7 @@ public record PlanText(Plan plan) {
       warnings.add(
           "Objects of at most 4 KiB stay in the index, so its SSDs must hold all data. The drives hold only its snapshots, and have less work than shown.");
     }
+    sizeWarning(plan.installation()).ifPresent(warnings::add);
     var durability = plan.durability();
     if (durability.nines().value() < durability.goal() && !plan.hasConfiguredScheme()) {
       warnings.add(
@@ -230,6 +240,23 @@ public record PlanText(Plan plan) {
           "With parts of 8 MiB, the durability is below its goal. Let clients upload parts of 32 MiB, or choose a --parity.");
     }
     return warnings;
+  }
+
+  private String remedy(Plan.Pass pass) {
+    if (pass.equals(plan.packCompaction())) {
+      return "Deleted data would fill the drives. Let objects expire by age, which leaves no holes in packs, store larger objects, or divide the buckets among several clusters.";
+    }
+    return pass.equals(plan.scrub()) || pass.equals(plan.consistencyCheck())
+        ? "Give it a longer interval, or use more and smaller drives."
+        : "Store fewer and larger objects, or divide the buckets among several clusters.";
+  }
+
+  /** Returns a warning for a cluster that is larger than the one for which the store is built. */
+  static Optional<String> sizeWarning(Installation store) {
+    return Optional.of(
+            "One cluster is built for up to %d machines and %d drives. Beyond that, one gateway directs too much, so divide the buckets among several clusters; see 'The limits of one cluster' in LIMITS.md."
+                .formatted(MAX_NODES, MAX_DRIVES))
+        .filter(_ -> store.nodeCount() > MAX_NODES || store.driveCount() > MAX_DRIVES);
   }
 
   /** Breaks a paragraph into lines of at most 100 columns. */
