@@ -9,8 +9,11 @@ image:
 # Secrets with the login at that registry: [{name: registry}].
 imagePullSecrets: []
 
-# Three or more zones for a cluster, which gets one pod in each: [eu-1a, eu-1b, eu-1c]. Without zones, there is one server.
+# Three or more zones for a cluster, which gets pods in each: [eu-1a, eu-1b, eu-1c]. Without zones, there is one server.
 zones: []
+# Pods in each zone, each on a machine of its own. More than one needs Kubernetes 1.35 and the default zoneLabel. A cluster that
+# was installed with several can get more later; one that was installed with 1 cannot.
+podsPerZone: 1
 # Label of the machines whose values the zones are. Use kubernetes.io/hostname to list machines instead.
 zoneLabel: topology.kubernetes.io/zone
 # Secret with the key cluster-secret, of 32 or more characters, by which the pods recognize each other. By default, the chart

@@ -11,6 +11,11 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- if and .Values.zones (or (lt (len .Values.zones) 3) (ne (len .Values.zones) (len (uniq .Values.zones)))) }}
 {{- fail (printf "zones: found %v, expected 3 or more different zones, or none for one server" .Values.zones) }}
 {{- end }}
+{{- if include "ninebark.sharesZones" . }}
+{{- if or (not .Values.zones) (ne .Values.zoneLabel "topology.kubernetes.io/zone") (semverCompare "<1.35-0" .Capabilities.KubeVersion.Version) }}
+{{- fail (printf "podsPerZone: several pods in a zone need 'zones', the zoneLabel topology.kubernetes.io/zone, and Kubernetes 1.35 or later, which tells a pod its zone; found %s" .Capabilities.KubeVersion.Version) }}
+{{- end }}
+{{- end }}
 {{- if and .Values.zones (or .Values.existingClaims.data .Values.existingClaims.disks) }}
 {{- fail (printf "existingClaims: each pod of a cluster needs claims of its own; name them data-%s-0, disk-0-%s-0 and so on instead" .Release.Name .Release.Name) }}
 {{- end }}
@@ -20,6 +25,16 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- if eq (include "ninebark.diskCount" .) "1" }}
 {{- fail "found one disk, expected none or several; without disks, the data volume holds the objects" }}
 {{- end }}
+{{- end }}
+
+{{- /* With --reuse-values, an upgrade from an earlier chart has no podsPerZone. */}}
+{{- define "ninebark.podCount" -}}
+{{ mul (len .Values.zones) (max 1 (int .Values.podsPerZone)) }}
+{{- end }}
+
+{{- /* Empty if each pod is an AZ of its own. */}}
+{{- define "ninebark.sharesZones" -}}
+{{ if gt (int .Values.podsPerZone) 1 }}true{{ end }}
 {{- end }}
 
 {{- /* A quantity in bytes, because Kubernetes stores 1024Gi as 1Ti. */}}
@@ -40,6 +55,12 @@ objects. The arguments are the root, and the claims of the volumes by their name
 {{- with (lookup "apps/v1" "StatefulSet" $root.Release.Namespace $root.Release.Name).spec }}
 {{- if ne (eq .serviceName $root.Release.Name) (empty $values.zones) }}
 {{- fail "zones: the chart cannot turn a single server into a cluster, or a cluster into a single server. Nothing was changed. Keep the installed values with --reuse-values, or install a second release and copy the buckets with 'ninebark migrate'" }}
+{{- end }}
+{{- if ne (empty .template.spec.topologySpreadConstraints) (empty (include "ninebark.sharesZones" $root)) }}
+{{- fail "podsPerZone: the AZ of a pod cannot change, so the chart cannot go from one pod in each zone to several, or back. Nothing was changed. Add volumes instead, or install a second release and copy the buckets with 'ninebark migrate'" }}
+{{- end }}
+{{- if and (include "ninebark.sharesZones" $root) (lt (int (include "ninebark.podCount" $root)) (int .replicas)) }}
+{{- fail "podsPerZone: this would delete pods with their data. Nothing was changed. First drain and remove the last pods with 'ninebark node', and scale the StatefulSet down" }}
 {{- end }}
 {{- $installed := dict }}
 {{- $descriptions := list }}
@@ -83,7 +104,7 @@ and must not list other disks than the pods have. An installed StatefulSet keeps
 {{- end }}
 
 {{- define "ninebark.peers" -}}
-{{- range $number, $_ := .Values.zones }}
+{{- range $number := until (int (include "ninebark.podCount" .)) }}
 {{- if $number }},{{ end }}{{ $.Release.Name }}-{{ $number }}.{{ include "ninebark.peerDomain" $ }}
 {{- end }}
 {{- end }}

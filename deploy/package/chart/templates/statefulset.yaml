@@ -1,5 +1,6 @@
 {{- $scheme := ternary "HTTPS" "HTTP" (ne .Values.tlsSecret "") }}
 {{- $labels := include "ninebark.labels" . }}
+{{- $sharesZones := include "ninebark.sharesZones" . }}
 {{- /* The claims of the volumes by their names; empty for a new claim. */}}
 {{- $claims := dict "data" .Values.existingClaims.data }}
 {{- range $index := until (int .Values.diskCount) }}
@@ -16,7 +17,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 spec:
   {{- if .Values.zones }}
-  replicas: {{ len .Values.zones }}
+  replicas: {{ include "ninebark.podCount" . }}
   serviceName: {{ .Release.Name }}-peers
   # No pod can become ready alone. An upgrade still replaces one pod at a time, and waits until it is ready.
   podManagementPolicy: Parallel
@@ -40,7 +41,7 @@ spec:
       automountServiceAccountToken: false
       # A service called ninebark or minio would add variables that look like settings of the server.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: {{ ternary 60 120 (empty .Values.zones) }}
       {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
       {{- with get $.Values $key }}
       {{ $key }}: {{ toJson . }}
@@ -56,7 +57,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       {{- if .Values.zones }}
-      # One pod in each zone, so each pod is an AZ of the store.
+      # Each pod is an AZ of the store, unless a zone has several.
       affinity:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -65,15 +66,29 @@ spec:
                   - {key: {{ .Values.zoneLabel }}, operator: In, values: {{ toStrings .Values.zones | toJson }}}
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: {{ .Values.zoneLabel }}
+            - topologyKey: {{ $sharesZones | empty | ternary .Values.zoneLabel "kubernetes.io/hostname" }}
               labelSelector:
                 matchLabels: {{- $labels | nindent 18 }}
+      {{- end }}
+      {{- if $sharesZones }}
+      topologySpreadConstraints:
+        - topologyKey: {{ .Values.zoneLabel }}
+          maxSkew: 1
+          minDomains: {{ len .Values.zones }}
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {{- $labels | nindent 14 }}
       {{- end }}
       containers:
         - name: ninebark
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- if $sharesZones }}
+          # The server refuses an empty --az. Without its zone, a pod would count as an AZ of its own.
+          args: [server, --config, /etc/ninebark/ninebark.yaml, "--az=$(ZONE)"]
+          {{- else }}
           args: [server, --config, /etc/ninebark/ninebark.yaml]
+          {{- end }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -85,6 +100,10 @@ spec:
             {{- if .Values.zones }}
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            {{- if $sharesZones }}
+            - name: ZONE
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            {{- end }}
             - name: REVISION
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-revision-hash']"}}
             - {name: NINEBARK_CLUSTER_ADDRESS, value: "$(POD).{{ include "ninebark.peerDomain" . }}"}
@@ -97,6 +116,19 @@ spec:
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
+          {{- if .Values.zones }}
+          # Kubernetes stops the pod whatever the answer is. A stop that is not safe gets no maintenance, and so causes alerts.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - |
+                    timeout 40 ninebark node ok-to-stop --wait 20s &&
+                      timeout 15 ninebark node maintenance start --for 30m &&
+                      : >/var/lib/ninebark/in-maintenance || true
+          {{- end }}
           startupProbe:
             httpGet: {path: /health/live, port: admin, scheme: {{ $scheme }}}
             # A start that has to restore the index can take hours, and must not be killed. This allows a week.
@@ -112,7 +144,7 @@ spec:
             {{- if .Values.zones }}
             # An upgrade stops the next pod as soon as this pod is ready. So a pod with a new revision first waits until
             # the cluster can lose another pod. It asks that only once, or the failure of one pod would take all others
-            # out of the service.
+            # out of the service. A pod that has caught up also ends the maintenance that began with its stop.
             exec:
               command:
                 - sh
@@ -126,11 +158,15 @@ spec:
                     rm -f "$passed"
                     echo "$REVISION" >"$passed"
                   fi
+                  marked=/var/lib/ninebark/in-maintenance
+                  if [ -e "$marked" ] && ask redundant && timeout 10 ninebark node maintenance end; then
+                    rm "$marked"
+                  fi
             {{- else }}
             httpGet: {path: /health/ready, port: admin, scheme: {{ $scheme }}}
             {{- end }}
             periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: {{ ternary 5 20 (empty .Values.zones) }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - {name: config, mountPath: /etc/ninebark, readOnly: true}

@@ -285,6 +285,10 @@ final class ServerCommand implements Callable<Integer> {
   private JoinOptions joinOptions() throws IOException, ConfigException {
     var variables = new HashMap<>(environment);
     token.ifPresent(value -> variables.put(JoinOptions.TOKEN_VARIABLE, value));
+    if (az.filter(String::isBlank).isPresent()) {
+      // A script whose variable is empty must not turn this machine into an AZ of its own.
+      throw new ConfigException("options of the cluster", List.of("--az: found no name"));
+    }
     az.ifPresent(value -> variables.put(JoinOptions.AZ_VARIABLE, value));
     rack.ifPresent(value -> variables.put(JoinOptions.RACK_VARIABLE, value));
     clusterAddress.ifPresent(value -> variables.put(JoinOptions.ADDRESS_VARIABLE, value));

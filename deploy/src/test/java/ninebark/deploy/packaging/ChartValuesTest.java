@@ -73,4 +73,38 @@ class ChartValuesTest {
     assertThatThrownBy(() -> render("zones={a,b,c},existingClaims.data=old"))
         .hasMessageContaining("claims of its own");
   }
+
+  @Test
+  void a_zone_can_have_several_pods_if_kubernetes_tells_them_their_zone() throws Exception {
+    var settings = "zones={a,b,c},podsPerZone=3";
+    assertThat(
+            run(
+                "helm",
+                "template",
+                "store",
+                "--kube-version=1.35.0",
+                "--set",
+                settings,
+                chart.toString()))
+        .contains(
+            "replicas: 9",
+            "store-8.store-peers",
+            "--az=$(ZONE)",
+            "minDomains: 3",
+            "- topologyKey: kubernetes.io/hostname");
+    assertThatThrownBy(
+            () ->
+                run(
+                    "helm",
+                    "template",
+                    "--kube-version=1.34.0",
+                    "--set",
+                    settings,
+                    chart.toString()))
+        .hasMessageContaining("Kubernetes 1.35");
+    assertThat(render("zones={a,b,c},podsPerZone=null"))
+        .contains(
+            "replicas: 3", "node ok-to-stop", "node maintenance start", "node maintenance end")
+        .doesNotContain("ZONE", "topologySpreadConstraints");
+  }
 }
