@@ -617,4 +617,45 @@ class ConsoleTest {
           """);
     }
   }
+
+  /** Gives the real responses the machines of a large cluster, of which some have trouble. */
+  @Test
+  void the_2400_disks_of_a_large_cluster_are_summarised_by_machine() throws Exception {
+    page.resize(1280, 2600);
+    try {
+      var height =
+          page.run(
+              """
+              const original = window.fetch;
+              const node = at => ({node: `node-${at}`, az: `az-${at % 3 + 1}`, rack: `rack-${at % 5}`, disks: 24,
+                error: [4, 8].includes(at) ? 'connection refused' : undefined, maintenanceEnd: at === 8 ? '2030-01-01T12:00:00Z' : undefined});
+              const nodes = Array.from({length: 100}, (_, at) => node(at));
+              const disks = first => nodes.flatMap(({node, az, error}, at) => Array.from({length: 24}, (_, bay) => ({...first, node, az,
+                disk: `${node}-${bay}`, drive: {...first.drive, folder: `/mnt/d${bay}`}, usedBytes: 9e12 + at * 3e10, capacityBytes: 2e13,
+                state: error || (at === 3 && bay === 7) ? 'offline' : 'up'})));
+              const azs = [1, 2, 3].map(at => ({az: `az-${at}`, mayFail: true, reads: 'continue', writes: 'continue'}));
+              window.fetch = async (address, options) => {
+                const response = await original(address, options);
+                if (!/ninebark.(status|disks)$/.test(address)) return response;
+                const real = await response.json();
+                return Response.json({...real, hasLocalDisks: false, nodes, azs, disks: disks(real.disks[0])});
+              };
+              location.hash = '#/cluster';
+              await find('.node', 'maintenance until');
+              await find('.node', '23 online, 1 offline');
+              return document.querySelector('.zones').offsetHeight;
+              """);
+      page.screenshot(Path.of("target/large-cluster.png"));
+      assertThat(height.asInt()).isLessThan(2400);
+      page.run(
+          """
+          await click('.node button', 'node-99');
+          await click('dialog button', '/mnt/d23');
+          await find('dialog', 'Disk node-99:/mnt/d23');
+          """);
+    } finally {
+      page.reload();
+      page.resize(1100, 800);
+    }
+  }
 }

@@ -46,13 +46,27 @@ public final class DiskCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    return list(defaultOptions);
+    return list(Optional.empty(), false, defaultOptions);
   }
 
-  @Command(name = "list", description = "Show all disks and the data that moves between them.")
-  int list(@Mixin AdminOptions server) throws IOException, InterruptedException {
+  @Command(
+      name = "list",
+      description =
+          "Show the disks and the data that moves between them. A large cluster is summarised by machine.")
+  int list(
+      @Option(
+              names = "--node",
+              paramLabel = "NODE",
+              description = "Show each disk of this machine.")
+          Optional<String> node,
+      @Option(names = "--all", description = "Show each disk, however many there are.")
+          boolean showsAll,
+      @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
     return server.print(
-        to -> to.query(DiskEndpoints.LIST, Map.of()), DisksView.class, DisksView::text);
+        to -> to.query(DiskEndpoints.LIST, Map.of()),
+        DisksView.class,
+        view -> showsAll || node.isPresent() ? view.textOfEach(node) : view.text());
   }
 
   @Command(

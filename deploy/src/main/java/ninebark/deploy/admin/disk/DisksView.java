@@ -2,9 +2,14 @@ package ninebark.deploy.admin.disk;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.text.NaturalOrder;
 import ninebark.deploy.setup.text.Table;
@@ -29,6 +34,8 @@ public record DisksView(
     long movedBytes,
     Map<String, Integer> waiting,
     List<Disk> disks) {
+  private static final int MAX_LISTED_DISKS = 48;
+
   /**
    * @param weight share of new data relative to other disks
    * @param fault a sentence for people
@@ -103,15 +110,73 @@ public record DisksView(
     return DiskLocation.name(disk.disk, disk.node, disk.drive.folder(), hasLocalDisks);
   }
 
+  /** Lists the disks of a small store, and summarises those of a large cluster by machine. */
   public String text() {
+    return isLong() ? machines() + "\n" + progress() : table(disks) + "\n" + progress();
+  }
+
+  /** Lists each disk of one machine, or of all machines. */
+  String textOfEach(Optional<String> node) {
+    var chosen = disks.stream().filter(disk -> node.orElse(disk.node).equals(disk.node)).toList();
+    return chosen.isEmpty()
+        ? "No disk belongs to a machine '%s'; 'ninebark node list' shows all.%n"
+            .formatted(node.orElse(""))
+        : table(chosen) + "\n" + progress();
+  }
+
+  private boolean isLong() {
+    return !hasLocalDisks && disks.size() > MAX_LISTED_DISKS;
+  }
+
+  private Collection<List<Disk>> byMachine() {
+    return disks.stream()
+        .sorted(NaturalOrder.of(Disk::node))
+        .collect(Collectors.groupingBy(Disk::node, LinkedHashMap::new, Collectors.toList()))
+        .values();
+  }
+
+  private static String state(Disk disk) {
+    return disk.failed ? "FAILED" : disk.state.description();
+  }
+
+  /** Also lists the disks that do not work although others of their machine do. */
+  private String machines() {
+    var table = new Table("machine", "az", "disks", "data", "size");
+    var conspicuous = new ArrayList<Disk>();
+    for (var own : byMachine()) {
+      var states =
+          own.stream()
+              .collect(
+                  Collectors.groupingBy(DisksView::state, TreeMap::new, Collectors.counting()));
+      table.row(
+          own.getFirst().node,
+          own.getFirst().az,
+          states.entrySet().stream()
+              .map(one -> one.getValue() + " " + one.getKey())
+              .collect(Collectors.joining(", ")),
+          Amounts.bytes(own.stream().mapToLong(Disk::heldBytes).sum()),
+          Amounts.bytes(own.stream().mapToLong(Disk::capacityBytes).sum()));
+      if (states.size() > 1) {
+        own.stream().filter(disk -> disk.failed || !disk.state.isSound()).forEach(conspicuous::add);
+      }
+    }
+    return table.text()
+        + (conspicuous.isEmpty()
+            ? ""
+            : "\n" + table(conspicuous.stream().limit(MAX_LISTED_DISKS).toList()))
+        + "\n'ninebark disk list --node NAME' shows the disks of one machine, and --all shows all %d.\n"
+            .formatted(disks.size());
+  }
+
+  private String table(List<Disk> listed) {
     var table =
         hasLocalDisks
             ? new Table("disk", "state", "data", "size", "id")
             : new Table("disk", "az", "state", "data", "size", "id");
     var order =
         NaturalOrder.<Disk>of(disk -> (hasLocalDisks ? "" : disk.node) + disk.drive.folder());
-    for (var disk : disks.stream().sorted(order).toList()) {
-      var state = disk.failed ? "FAILED" : disk.state.description();
+    for (var disk : listed.stream().sorted(order).toList()) {
+      var state = state(disk);
       var data = Amounts.bytes(disk.heldBytes);
       var size = disk.capacityBytes == 0 ? "-" : Amounts.bytes(disk.capacityBytes);
       // The id tells apart the disks of a replaced machine and those of its successor.
@@ -122,7 +187,7 @@ public record DisksView(
         table.row(label, disk.az, state, data, size, disk.shortId());
       }
     }
-    return table.text() + "\n" + progress();
+    return table.text();
   }
 
   /** Replaces the ids of disks, which servers before release 0.5.0 send, by their names. */
@@ -158,7 +223,37 @@ public record DisksView(
         (reason, count) ->
             text.append(Amounts.count(count, "placement group waits", "placement groups wait"))
                 .append(": " + named(reason) + "\n"));
-    for (var disk : disks) {
+    for (var own : byMachine()) {
+      text.append(isLong() && own.size() > 1 ? progressOfMachine(own) : progressOfDisks(own));
+    }
+    return text.toString();
+  }
+
+  private String progressOfMachine(List<Disk> own) {
+    var node = own.getFirst().node;
+    if (own.stream().allMatch(disk -> disk.givenUp.isPresent())) {
+      return "Machine %s is offline. Its data is repaired on other disks from %s on, unless it returns.%n"
+          .formatted(node, own.getFirst().givenUp.orElseThrow().truncatedTo(ChronoUnit.SECONDS));
+    }
+    if (!own.stream().allMatch(disk -> disk.draining && !disk.retiring)) {
+      return progressOfDisks(own);
+    }
+    return own.stream().allMatch(Disk::isEmpty)
+        ? "Machine %1$s is drained; remove it: 'ninebark node remove %1$s'%n".formatted(node)
+        : "Machine %s is being drained: %s left, until about %s%n"
+            .formatted(
+                node,
+                Amounts.bytes(own.stream().mapToLong(Disk::heldBytes).sum()),
+                own.stream()
+                    .flatMap(disk -> disk.drained.stream())
+                    .max(Instant::compareTo)
+                    .map(Instant::toString)
+                    .orElse("?"));
+  }
+
+  private String progressOfDisks(List<Disk> own) {
+    var text = new StringBuilder();
+    for (var disk : own) {
       disk.givenUp.ifPresent(
           time ->
               text.append("Disk " + name(disk))

@@ -1,14 +1,18 @@
 package ninebark.deploy.admin.scrub;
 
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.stream.Collectors;
 import ninebark.deploy.setup.text.NaturalOrder;
 import ninebark.deploy.setup.text.Table;
 import ninebark.scrubber.state.CheckTally.Count;
+import ninebark.storagenode.DiskState;
 import ninebark.storagenode.units.Amounts;
 
 /** Formats the state of scrubbing, repair and the consistency check for people. */
 final class ScrubReport {
+  private static final int MAX_LISTED_DISKS = 48;
+
   private final ScrubView view;
   private final Instant now;
 
@@ -20,7 +24,7 @@ final class ScrubReport {
   static String of(ScrubView view) {
     var report = new ScrubReport(view);
     return report.pause()
-        + report.disks()
+        + (report.isLargeCluster() ? report.machines() : report.disks())
         + "\nindex files        "
         + report.index()
         + "\nrepair             "
@@ -38,6 +42,42 @@ final class ScrubReport {
                 "Scrubbing is paused for %s; to continue now: 'ninebark disk scrub resume'%n%n"
                     .formatted(Amounts.span(now, until)))
         .orElse("");
+  }
+
+  private boolean isLargeCluster() {
+    return view.disks().size() > MAX_LISTED_DISKS
+        && view.disks().stream().anyMatch(disk -> name(disk).indexOf(":/") > 0);
+  }
+
+  /** In a cluster, the name of a disk is {@code MACHINE:/PATH}. */
+  private String machines() {
+    var table =
+        new Table("machine", "disks", "data", "scrub pass", "all data read within", "damage");
+    view.disks().stream()
+        .sorted(NaturalOrder.of(ScrubReport::name))
+        .collect(
+            Collectors.groupingBy(
+                disk -> name(disk).split(":/", 2)[0], LinkedHashMap::new, Collectors.toList()))
+        .forEach(
+            (machine, own) -> {
+              long damaged = own.stream().mapToLong(ScrubView.Disk::damaged).sum();
+              table.row(
+                  machine,
+                  own.stream().filter(disk -> disk.state() != DiskState.OFFLINE).count()
+                      + " of "
+                      + own.size()
+                      + " online",
+                  Amounts.bytes(own.stream().mapToLong(ScrubView.Disk::heldBytes).sum()),
+                  own.stream().filter(ScrubView.Disk::done).count() + " done",
+                  Amounts.span(
+                      own.stream()
+                          .map(ScrubView.Disk::oldestUnverified)
+                          .min(Instant::compareTo)
+                          .orElseThrow(),
+                      now),
+                  damaged == 0 ? "none" : damaged + " REPAIRED OR IN REPAIR");
+            });
+    return table.text() + "\nWith --json, each disk is shown.\n";
   }
 
   private String disks() {

@@ -1,6 +1,6 @@
 import {admin, command, may} from './api.js';
 import {Check, Confirm, Dialog, Field, Form, Loaded, Meter, Source, State, Table, attempt, html, toast, useData} from './components.js';
-import {ReplaceLink, diskName, errorsOf, isEmpty, isReleased, meaning, readDisks, serial, stateOf} from './disks.js';
+import {ReplaceLink, diskName, errorsOf, isEmpty, isReleased, meaning, naturalOrder, readDisks, serial, stateOf} from './disks.js';
 import {ago, bytes, count, number, percent, span, time} from './format.js';
 import {Headline, levelOf, namesOf} from './overview.js';
 import {useRef, useState} from './preact.js';
@@ -8,6 +8,10 @@ import ReplaceDrive from './replace-drive.js';
 
 const REFRESH_SECONDS = 2;
 const MIN_OBSERVED_MILLIS = 10_000;
+
+/** A cluster with more disks shows a line for each machine, and tiles only for a few disks that need attention. */
+const MAX_TILES = 48;
+const MAX_TILES_OF_MACHINE = 4;
 
 /** The folder of a disk that a server without named drives has created itself. */
 const OWN_FOLDER = /\/disks\/[^/]+\/disk-\d+$/;
@@ -34,7 +38,7 @@ function AllDisks() {
         ${mayManage && html`<button onClick=${() => setDialog({add: true})}>${!status.hasLocalDisks ? 'Add disks' : hasDrives(disks) ? 'How to add a drive' : 'Add a disk'}</button>`}</div>
       ${status.hasLocalDisks
         ? html`<section class="panel" aria-label="Disks"><div class="disks">${disks.map(disk => html`<${Tile} key=${disk.disk} disk=${disk} onOpen=${setDialog} />`)}</div></section>`
-        : html`<div class="zones">${status.azs.map(zone => html`<${Zone} key=${zone.az} zone=${zone} nodes=${status.nodes.filter(node => node.az === zone.az)}
+        : html`<div class="zones">${status.azs.map(zone => html`<${Zone} key=${zone.az} zone=${zone} nodes=${status.nodes.filter(node => node.az === zone.az).sort((one, other) => naturalOrder(one.node, other.node))}
           disks=${disks} onOpen=${setDialog} />`)}</div>`}
       <${Source} command="disk list" metrics=${['disk_used_bytes', 'disk_capacity_bytes']} />
     </section>
@@ -49,7 +53,7 @@ function AllDisks() {
     </div>
     ${dialog?.add && html`<${Add} status=${status} hasDrives=${hasDrives(disks)} onClose=${close} />`}
     ${dialog?.disk && html`<${Disk} disk=${disks.find(disk => disk.disk === dialog.disk)} isLocal=${status.hasLocalDisks} mayManage=${mayManage} onChange=${state.reload} onClose=${close} />`}
-    ${dialog?.node && html`<${Node} name=${dialog.node} disks=${disks.filter(disk => disk.node === dialog.node)} mayManage=${mayManage} onChange=${state.reload} onClose=${close} />`}
+    ${dialog?.node && html`<${Node} name=${dialog.node} onOpen=${setDialog} disks=${disks.filter(disk => disk.node === dialog.node)} mayManage=${mayManage} onChange=${state.reload} onClose=${close} />`}
   `}<//>`;
 }
 
@@ -58,18 +62,35 @@ function AllDisks() {
 function Zone({zone, nodes, disks, onOpen}) {
   const goesOn = zone.reads === 'continue' && zone.writes === 'continue';
   const isDown = nodes.length > 0 && nodes.every(node => node.error);
+  const isAway = isDown && nodes.every(node => node.maintenanceEnd);
+  const byNode = Map.groupBy(disks, disk => disk.node);
   return html`<section class="panel zone" aria-label=${zone.az}>
     <h3>${zone.az}</h3>
-    <p>${isDown ? html`<${State} level="critical"><span>the whole zone is offline: ${nodes[0].error}</span><//>`
+    <p>${isAway ? html`<${State} level="none">the whole zone is offline for maintenance<//>`
+      : isDown ? html`<${State} level="critical"><span>the whole zone is offline: ${nodes[0].error}</span><//>`
       : goesOn ? html`<${State} level="ok">if it fails now, reads and writes continue<//>`
       : html`<${State} level="warning"><span>if it fails now, reads ${zone.reads}, writes ${zone.writes}</span><//>`}</p>
-    ${nodes.map(node => html`<div class="node" key=${node.node}>
-      <div class="head"><button class="link" onClick=${() => onOpen({node: node.node})}>${node.node}</button>
-        ${node.error && !isDown && html`<${State} level="critical">offline<//>`}</div>
-      ${node.error && !isDown && html`<small>${node.error}</small>`}
-      <div class="disks">${disks.filter(disk => disk.node === node.node).map(disk => html`<${Tile} key=${disk.disk} disk=${disk} onOpen=${onOpen} />`)}</div>
-    </div>`)}
+    ${nodes.map(node => html`<${Machine} key=${node.node} node=${node} disks=${byNode.get(node.node) ?? []}
+      isSummary=${disks.length > MAX_TILES} isZoneDown=${isDown} onOpen=${onOpen} />`)}
   </section>`;
+}
+
+function Machine({node, disks, isSummary, isZoneDown, onOpen}) {
+  const isMissed = node.error && !node.maintenanceEnd && !isZoneDown;
+  const conspicuous = disks.filter(disk => !disk.isNodeDown && stateOf(disk)[0] !== 'ok');
+  const tiles = !isSummary ? disks : conspicuous.length > MAX_TILES_OF_MACHINE ? [] : conspicuous;
+  // Most words begin with the state, and only 'restoring' has a figure after it.
+  const states = [...Map.groupBy(disks, disk => stateOf(disk)[1].split(',')[0])].map(([words, alike]) => `${alike.length} ${words}`).join(', ');
+  const level = ['critical', 'warning', 'none'].find(one => disks.some(disk => stateOf(disk)[0] === one)) ?? 'ok';
+  const sum = field => disks.reduce((total, disk) => total + disk[field], 0);
+  return html`<div class=${isSummary ? 'node summary' : 'node'}>
+    <div class="head"><span><button class="link" onClick=${() => onOpen({node: node.node})}>${node.node}</button>${node.rack && html` <small>${node.rack}</small>`}</span>
+      ${isMissed ? html`<${State} level="critical">offline<//>` : isSummary && html`<${State} level=${level}>${states}<//>`}</div>
+    ${isMissed && html`<small>${node.error}</small>`}
+    ${node.maintenanceEnd && html`<small>maintenance until ${time(node.maintenanceEnd)}</small>`}
+    ${isSummary && !node.error && html`<${Meter} label=${`Used space of ${node.node}`} part=${sum('usedBytes')} whole=${sum('capacityBytes')} />`}
+    ${tiles.length > 0 && html`<div class="disks">${tiles.map(disk => html`<${Tile} key=${disk.disk} disk=${disk} onOpen=${onOpen} />`)}</div>`}
+  </div>`;
 }
 
 /** Returns the used share of a disk, such as '12 % of 7.3 TiB'. */
@@ -109,7 +130,7 @@ function Disk({disk, isLocal, mayManage, onChange, onClose}) {
   return html`<${Dialog} title=${`Disk ${diskName(disk, isLocal)}`} onClose=${onClose}>
     <p><${State} level=${level}><span>${words}${fault && disk.faultKind !== 'replaced' && `: ${fault}`}</span><//></p>
     <p class=${`notice ${risk}`}>${sentence}</p>
-    ${disk.isNodeDown && html`<p>Its node ${disk.node} is offline, so there is no need to replace this drive. Start the node, or mark the whole node as failed.</p>`}
+    ${disk.isNodeDown && !disk.isInMaintenance && html`<p>Its node ${disk.node} is offline, so there is no need to replace this drive. Start the node, or mark the whole node as failed.</p>`}
     ${disk.givenUp && html`<p>Unless this disk returns, the store begins to restore its data on other disks at ${time(disk.givenUp)}.</p>`}
     ${disk.draining && !isEmpty(disk) && html`<p>${disk.heldBytes ? `${bytes(disk.heldBytes)} still to move, until about ${time(disk.drained)}.` : 'Its data has moved. The last placement groups are being changed.'}</p>`}
     <dl class="facts">
@@ -131,7 +152,7 @@ function Disk({disk, isLocal, mayManage, onChange, onClose}) {
 }
 
 /** The actions on all disks of a storage node. */
-function Node({name, disks, mayManage, onChange, onClose}) {
+function Node({name, disks, mayManage, onOpen, onChange, onClose}) {
   const [asked, ask] = useState();
   const select = {node: name};
   const refusals = useRefusals(select);
@@ -140,7 +161,7 @@ function Node({name, disks, mayManage, onChange, onClose}) {
   if (asked) return html`<${asked} select=${select} refusals=${refusals} name=${`node ${name}`} onClose=${() => { ask(); onChange(); }} />`;
   return html`<${Dialog} title=${`Node ${name}`} onClose=${onClose}>
     <${Table} caption="Disks" rows=${disks.map(disk => ({...disk, key: disk.disk}))} empty="It was removed." columns=${[
-      {name: 'disk', of: disk => html`<code>${diskName(disk, true)}</code>`},
+      {name: 'disk', of: disk => html`<button class="link" onClick=${() => onOpen({disk: disk.disk})}><code>${diskName(disk, true)}</code></button>`},
       {name: 'state', of: disk => html`<${State} level=${stateOf(disk)[0]}>${stateOf(disk)[1]}<//>`},
       {name: 'used', number: true, of: disk => bytes(disk.usedBytes)},
     ]} />

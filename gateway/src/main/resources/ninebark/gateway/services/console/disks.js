@@ -12,13 +12,17 @@ const MAX_NAMED_DISKS = 3;
 /** An older verdict on the drives is renewed when a person looks, or shown with its age. */
 const FRESH_SECONDS = 60;
 
+/** One collator for all comparisons, because a cluster has thousands of disks. */
+export const naturalOrder = new Intl.Collator('en', {numeric: true}).compare;
+
 /** Returns the status, the list of disks, and each disk with what both say of it. */
 export async function readDisks() {
   const [status, list] = await Promise.all([admin('/status'), admin('/disks')]);
   const listed = new Map(list.disks.map(disk => [disk.disk, disk]));
   const down = new Set(status.nodes.filter(node => node.error).map(node => node.node));
-  const disks = status.disks.map(disk => ({...listed.get(disk.disk), ...disk, isNodeDown: down.has(disk.node)}));
-  return {status, list, disks: disks.sort((one, other) => one.drive.folder.localeCompare(other.drive.folder, 'en', {numeric: true}))};
+  const away = new Set(status.nodes.filter(node => node.error && node.maintenanceEnd).map(node => node.node));
+  const disks = status.disks.map(disk => ({...listed.get(disk.disk), ...disk, isNodeDown: down.has(disk.node), isInMaintenance: away.has(disk.node)}));
+  return {status, list, disks: disks.sort((one, other) => naturalOrder(one.drive.folder, other.drive.folder))};
 }
 
 export const isReleased = disk => ['closing', 'replaced', 'occupied'].includes(disk.faultKind);
@@ -32,7 +36,7 @@ export const isEmpty = disk => !disk.groups && !disk.departingGroups && !disk.he
 /** Returns the state of a disk in a few words, and how much it matters. */
 export function stateOf(disk) {
   // Nothing is known to be wrong with the drives of an offline node.
-  if (disk.isNodeDown) return ['none', disk.failed ? 'marked as failed' : 'unreachable'];
+  if (disk.isNodeDown) return ['none', disk.failed ? 'marked as failed' : disk.isInMaintenance ? 'in maintenance' : 'unreachable'];
   if (isReleased(disk)) return ['warning', 'being replaced'];
   if (disk.failed) return ['critical', 'failed'];
   if (disk.state === 'offline') return ['critical', 'offline'];

@@ -1,12 +1,13 @@
 import {link} from './address.js';
 import {admin, may} from './api.js';
 import {Loaded, Meter, Source, State, Table, html, useData} from './components.js';
-import {diskName, errorsOf, readDisks, serial, stateOf} from './disks.js';
+import {diskName, errorsOf, naturalOrder, readDisks, serial, stateOf} from './disks.js';
 import {ago, bytes, count, millis, number, percent, sentence, span, time} from './format.js';
 import {SlowRequests} from './slow-requests.js';
 
 /** Larger stores have their other disks on the page Disks. */
 const MAX_LISTED_DISKS = 24;
+const MAX_ALIKE_FINDINGS = 5;
 const MAX_LISTED_ALERTS = 5;
 
 /** The answers to an owner's questions, and below them the figures for engineers. It says the same as 'ninebark status'. */
@@ -92,7 +93,7 @@ const URGENCY = ['critical', 'warning', 'none', 'ok'];
 const byUrgency = disks => disks.toSorted((one, other) => URGENCY.indexOf(stateOf(one)[0]) - URGENCY.indexOf(stateOf(other)[0]));
 
 function DriveInNeed({disks, isLocal}) {
-  const [first, ...others] = byUrgency(disks).filter(disk => disk.isNodeDown || ['critical', 'warning'].includes(stateOf(disk)[0]));
+  const [first, ...others] = byUrgency(disks).filter(disk => (disk.isNodeDown && !disk.isInMaintenance) || ['critical', 'warning'].includes(stateOf(disk)[0]));
   if (!first) return html`<${Answer} question="Which drive needs me?" level="ok" answer="None">No drive has failed or keeps having errors.<//>`;
   const [level, words] = stateOf(first);
   return html`<${Answer} question="Which drive needs me?" level=${first.isNodeDown ? 'warning' : level} answer=${first.isNodeDown ? `Machine ${first.node}` : diskName(first, isLocal)}>
@@ -112,7 +113,7 @@ function BackupState({from: {data, error}}) {
 }
 
 function Drives({disks, isLocal}) {
-  const byMachine = isLocal ? disks : disks.toSorted((one, other) => one.node.localeCompare(other.node, 'en', {numeric: true}));
+  const byMachine = isLocal ? disks : disks.toSorted((one, other) => naturalOrder(one.node, other.node));
   const listed = disks.length > MAX_LISTED_DISKS ? byUrgency(byMachine).slice(0, MAX_LISTED_DISKS) : byMachine;
   const errors = (name, field) => ({name, number: true, wide: true, of: disk => (disk.errors?.[field] ? html`<strong>${number(disk.errors[field])}</strong>` : disk.errors ? '0' : '–')});
   return html`<section class="panel drives"><div class="head"><h2>Drives</h2>
@@ -147,7 +148,10 @@ export function Headline({status}) {
   </section>`;
 }
 
-function Findings({listed}) {
+/** Shows only the first few findings of a kind, because each of a thousand full disks has one. */
+function Findings({listed: all}) {
+  const listed = [...Map.groupBy(all, finding => finding.kind).values()].flatMap(alike => (alike.length <= MAX_ALIKE_FINDINGS ? alike
+    : [...alike.slice(0, MAX_ALIKE_FINDINGS), {level: alike[0].level, what: `and ${number(alike.length - MAX_ALIKE_FINDINGS)} more of this kind`, remedy: 'ninebark status --details'}]));
   return html`<ul class="findings">${listed.map((finding, index) => html`<li class=${finding.level}>
     <${State} level=${finding.level === 'ok' ? 'none' : finding.level}><span>${sentence(finding.what)} ${finding.remedy !== listed[index + 1]?.remedy && html`<${Remedy} text=${finding.remedy} />`}</span><//>
   </li>`)}</ul>`;
