@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -80,7 +81,8 @@ public final class Maintenance {
   }
 
   /**
-   * Marks machines, or gives their marks a new end. The check and the change are atomic, so two
+   * Marks machines, or extends their marks. It never shortens one, because a script that stops a
+   * machine does not know what its operator plans. The check and the change are atomic, so two
    * operators cannot each rely on the machines that the other one is about to stop.
    *
    * @return the reasons why nothing was marked; empty on success
@@ -102,7 +104,12 @@ public final class Maintenance {
               var found = check.obstacles(withoutExpired(rows));
               if (found.isEmpty()) {
                 var end = clock.instant().plus(time).truncatedTo(ChronoUnit.SECONDS);
-                machines.forEach(name -> rows.put(ROWS + name, end.toString()));
+                var before = parse(rows.list(ROWS));
+                for (var name : machines) {
+                  rows.put(
+                      ROWS + name,
+                      Collections.max(List.of(end, before.getOrDefault(name, end))).toString());
+                }
               }
               return found;
             });

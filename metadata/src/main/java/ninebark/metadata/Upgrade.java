@@ -1,6 +1,7 @@
 package ninebark.metadata;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -18,6 +19,9 @@ public record Upgrade(long levelInUse, long newLevel, Optional<String> obstacle)
    * rows that the other replicas got under an earlier release.
    */
   public static final int OLDEST_LEVEL = 3;
+
+  /** Time to try a new release before its upgrade finishes by itself. */
+  public static final Duration TRIAL_TIME = Duration.ofDays(7);
 
   public boolean isFinished() {
     return levelInUse >= newLevel;

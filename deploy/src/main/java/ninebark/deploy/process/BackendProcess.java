@@ -174,7 +174,7 @@ public final class BackendProcess implements ServerProcess {
     StartupText.line(
         text,
         "next step",
-        "run 'ninebark status' on a machine with a gateway, which this machine lacks");
+        "run 'ninebark status'; most other commands need a gateway, which this machine lacks");
     return text.toString();
   }
 

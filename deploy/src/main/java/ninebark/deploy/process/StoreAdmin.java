@@ -42,6 +42,7 @@ import ninebark.deploy.admin.recover.RecoveryEndpoints;
 import ninebark.deploy.admin.replicate.ReplicateEndpoints;
 import ninebark.deploy.admin.scrub.ScrubEndpoints;
 import ninebark.deploy.admin.tier.TierEndpoints;
+import ninebark.deploy.admin.upgrade.ClusterUpgrade;
 import ninebark.deploy.admin.upgrade.UpgradeEndpoints;
 import ninebark.deploy.alerts.AlertEndpoints;
 import ninebark.deploy.alerts.Alerter;
@@ -55,10 +56,12 @@ import ninebark.deploy.membership.DiskConsent;
 import ninebark.deploy.membership.EarlierCodes;
 import ninebark.deploy.membership.JoinReview;
 import ninebark.deploy.membership.ListChanges;
+import ninebark.deploy.membership.Machine;
 import ninebark.deploy.membership.Machines;
 import ninebark.deploy.membership.MapChanges;
 import ninebark.deploy.membership.MapUpkeep;
 import ninebark.deploy.membership.Member;
+import ninebark.deploy.membership.MemberRelay;
 import ninebark.deploy.membership.MemberState;
 import ninebark.deploy.membership.MemberSurvey;
 import ninebark.deploy.membership.VoterSurvey;
@@ -74,6 +77,7 @@ import ninebark.deploy.status.KeyStatus;
 import ninebark.deploy.status.MachineSpace;
 import ninebark.deploy.status.MemberStatus;
 import ninebark.deploy.status.ServerReport;
+import ninebark.deploy.status.SharedSettings;
 import ninebark.deploy.status.SlowParts;
 import ninebark.deploy.status.SpaceCollector;
 import ninebark.deploy.status.SpaceMeter;
@@ -97,6 +101,7 @@ import ninebark.metadata.AllBuckets;
 import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.StoreClock;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.lifecycle.ClassOrder;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionBalancer;
@@ -142,6 +147,8 @@ final class StoreAdmin {
 
   private final Optional<ListChanges> members;
   private final Optional<VoterUpkeep> voter;
+  private final Optional<ClusterUpgrade> upgrade;
+  private final Optional<SharedSettings> settings;
   final CodeEndpoints codes;
   final DurabilityMonitor durability;
   final StatusCollector status;
@@ -170,6 +177,16 @@ final class StoreAdmin {
     upkeep = members.map(list -> resources.add(upkeep(list)));
     earlierCodes = data.server().map(_ -> resources.add(workers.earlierCodes()));
     voter = data.cluster().flatMap(MemberBackend::voter);
+    upgrade =
+        members.map(
+            _ ->
+                resources.add(
+                    new ClusterUpgrade(data.index, this::obstacleToUpgrade, Upgrade.TRIAL_TIME)));
+    settings =
+        members.map(
+            _ ->
+                resources.add(
+                    new SharedSettings(data.index, inputs.name(), this::gatewayNames, config)));
     codes = new CodeEndpoints(data.map, planning());
     durability = resources.add(durability());
     quotas = resources.add(QuotaMonitor.start(data.index, buckets, meters));
@@ -231,6 +248,9 @@ final class StoreAdmin {
     upkeep.ifPresent(MapUpkeep::start);
     earlierCodes.ifPresent(EarlierCodes::start);
     voter.ifPresent(VoterUpkeep::start);
+    upgrade.ifPresent(ClusterUpgrade::start);
+    settings.ifPresent(SharedSettings::start);
+    answerMembers();
     var running =
         new Admission.Gateway(
             () -> MachineEndpoints.obstacle(data.index, data.map.get()),
@@ -294,6 +314,42 @@ final class StoreAdmin {
     return data.map.get().disks().stream()
         .collect(
             Collectors.toMap(DiskLocation::disk, place -> place.name(data.server().isPresent())));
+  }
+
+  private Optional<String> obstacleToUpgrade() {
+    return data.member().flatMap(member -> MemberState.obstacleToUpgrade(member.file()));
+  }
+
+  private Set<String> gatewayNames() {
+    return machines().members(ProcessRole.GATEWAY).stream()
+        .map(Machine::name)
+        .collect(Collectors.toSet());
+  }
+
+  private List<Finding> ownFindings() {
+    var found =
+        new ArrayList<>(alerter.findings(data.map.get().activeDomains().drives().size() > 1));
+    settings.ifPresent(shared -> found.addAll(shared.findings()));
+    return found;
+  }
+
+  /** Answers the commands that run on members without a gateway. */
+  private void answerMembers() {
+    var stops = maintenance();
+    MemberRelay.answerWith(
+        data.memberServer,
+        Map.of(
+            StatusEndpoints.STATUS,
+            (asker, _) -> {
+              resources.activity().noteDemand();
+              return StatusEndpoints.view(s3.url(gateway.address()), status, space)
+                  .forMember(asker.holdsKeys());
+            },
+            MaintenanceEndpoints.OK_TO_STOP,
+            (asker, parameters) ->
+                stops.check(
+                    stops.select(
+                        name -> Optional.ofNullable(parameters.get(name)), asker.name()))));
   }
 
   private MaintenanceEndpoints maintenance() {
@@ -407,7 +463,7 @@ final class StoreAdmin {
     endpoints.putAll(UploadsEndpoints.of(workers.abandonedUploads));
     endpoints.putAll(ReencodingEndpoints.of(workers.reencodings));
     endpoints.putAll(ClockEndpoints.of(data.time, backup::local));
-    endpoints.putAll(UpgradeEndpoints.of(data.index, Version.ofBuild()));
+    endpoints.putAll(UpgradeEndpoints.of(data.index, Version.ofBuild(), this::obstacleToUpgrade));
     endpoints.putAll(
         new DiagnoseEndpoints(
                 Version.ofBuild(), config, environment, secretFiles(), this::metrics, endpoints)
@@ -520,7 +576,7 @@ final class StoreAdmin {
             s3.tiers::status,
             s3.siteUpkeep::sites,
             data.time::state,
-            () -> alerter.findings(data.map.get().activeDomains().drives().size() > 1),
+            this::ownFindings,
             failedCommands,
             resources.workers()),
         clock,

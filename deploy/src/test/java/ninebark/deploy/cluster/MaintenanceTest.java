@@ -83,11 +83,17 @@ class MaintenanceTest {
       founders.add(
           TestMachines.Founder.of(
               name, name.startsWith("g") ? "gateway,index,storage" : "storage"));
-      machines.configure(name, SETTINGS.formatted(name.equals("s2") ? ", rack: top" : ""));
+      machines.configure(
+          name,
+          SETTINGS.formatted(
+              name.equals("s2") ? ", rack: top" : name.equals("g1") ? ", rack: first" : ""));
     }
     machines.found(founders);
     awaitOk();
     assertThat(run(0, "g1", "node list")).containsPattern("s2 +az-2 +top");
+    assertThat(run(0, "s1", "status")).contains("all 6 machines are online");
+    assertThat(run(0, "s1", "node ok-to-stop --wait 2m")).startsWith("OK: machine s1 may");
+    run(1, "s1", "node maintenance start --for 1h");
     assertThat(run(3, "g1", "node ok-to-stop g1 g2")).contains("the index would lose the majority");
   }
 
@@ -101,8 +107,13 @@ class MaintenanceTest {
     Pace.pause(ABSENCE);
     assertThat(run(3, "g1", "status")).contains("maintenance of AZ az-3", "2 machines offline");
     assertThat(machines.pages("g1").metric("ninebark_status_maintenance")).isEqualTo(2);
-    // This machine's disks must get its new rack in the cluster map.
-    machines.startTogether(Map.of("g3", Map.of(), "s3", Map.of(JoinOptions.RACK_VARIABLE, "top")));
+    // The disks of these machines must get their new racks in the cluster map.
+    machines.startTogether(
+        Map.of(
+            "g3",
+            Map.of(JoinOptions.RACK_VARIABLE, "last"),
+            "s3",
+            Map.of(JoinOptions.RACK_VARIABLE, "top")));
     awaitOk();
     assertThat(run(0, "g3", "node maintenance end --az az-3")).doesNotContain("Still offline");
     Waiting.awaitAsserted(
@@ -111,7 +122,9 @@ class MaintenanceTest {
             assertThat(racksInMap())
                 .containsEntry("s2", "top")
                 .containsEntry("s3", "top")
-                .containsEntry("s1", "s1"));
+                .containsEntry("s1", "s1")
+                .containsEntry("g1", "first")
+                .containsEntry("g3", "last"));
   }
 
   private void stopRack() {

@@ -131,19 +131,24 @@ public record FaultTolerance(
 
   /** Describes the tolerated failures and the smallest fatal one, for operators. */
   public String description() {
+    return description(nodes.survived, azs.survived);
+  }
+
+  /** Does the same for a store whose index keeps its majority without only so many nodes or AZs. */
+  public String description(int nodeLimit, int azLimit) {
+    int nodeCount = Math.min(nodes.survived, nodeLimit);
+    int azCount = Math.min(azs.survived, azLimit);
     List<String> survived = new ArrayList<>();
     if (drives > 0) {
       survived.add("any " + count(drives, "drive"));
     }
-    if (nodes.survived > 0) {
-      survived.add(count(nodes.survived, "node"));
+    if (nodeCount > 0) {
+      survived.add(count(nodeCount, "node"));
     }
-    if (azs.survived > 0) {
+    if (azCount > 0) {
       survived.add(
-          count(azs.survived, "AZ")
-              + (azs.survived == 1 && spareDrives > 0
-                  ? " and " + count(spareDrives, "drive")
-                  : ""));
+          count(azCount, "AZ")
+              + (azCount == 1 && spareDrives > 0 ? " and " + count(spareDrives, "drive") : ""));
     }
     var text =
         survived.isEmpty() ? "survives no failure" : "survives " + String.join(", or ", survived);
@@ -151,6 +156,11 @@ public record FaultTolerance(
       text += "; " + describeLoss("AZ", azs, 1);
     } else if (nodes.survived == 0) {
       text += "; " + describeLoss("node", nodes, 1);
+    }
+    if (nodeCount < nodes.survived) {
+      text +=
+          "; the shards alone survive %s, but the store stops without the majority of its index"
+              .formatted(count(nodes.survived, "node"));
     }
     return text;
   }

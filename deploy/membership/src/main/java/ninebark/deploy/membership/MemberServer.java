@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -52,6 +53,8 @@ public final class MemberServer implements AutoCloseable {
   private volatile Runnable onSurvey = () -> {};
   private volatile Consumer<Machine> onPlannedStop = _ -> {};
   private final Map<String, Function<String, Record>> topics = new ConcurrentHashMap<>();
+  private final Map<String, BiFunction<Machine, String, Record>> openTopics =
+      new ConcurrentHashMap<>();
 
   /** A token, and the machine that honours it. */
   public record Token(JoinToken token, Machine inviter, Instant expiry, Set<ProcessRole> roles) {}
@@ -124,6 +127,11 @@ public final class MemberServer implements AutoCloseable {
    */
   public void answer(String topic, Function<String, Record> answers) {
     topics.put(topic, answers);
+  }
+
+  /** Does the same for a topic on which a machine without keys may ask too. */
+  void answerAnyMember(String topic, BiFunction<Machine, String, Record> answers) {
+    openTopics.put(topic, answers);
   }
 
   /** Sets the action that follows each question of a {@link ListSurvey}. */
@@ -249,6 +257,11 @@ public final class MemberServer implements AutoCloseable {
     public String respond(String key, Optional<Credential> credential, String request) {
       var topic = request.lines().findFirst().orElse("");
       try {
+        if (openTopics.containsKey(topic) && isMember(key)) {
+          var asker = member.get().machines().withKey(key).orElseThrow();
+          return AdminJson.write(
+              openTopics.get(topic).apply(asker, request.substring(topic.length())));
+        }
         if (topics.containsKey(topic)
             && isMember(key)
             && member.get().machines().withKey(key).filter(Machine::holdsKeys).isPresent()) {

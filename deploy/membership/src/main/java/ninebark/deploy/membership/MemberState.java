@@ -38,7 +38,8 @@ public record MemberState(long featureLevel, boolean isChanging) {
     return obstacleToUpgrade(others(file));
   }
 
-  static Optional<String> obstacleToUpgrade(Map<String, Optional<MemberState>> members) {
+  /** Does the same for the answers of members, of which those of silent members are empty. */
+  public static Optional<String> obstacleToUpgrade(Map<String, Optional<MemberState>> members) {
     var older = new TreeSet<String>();
     var silent = new TreeSet<String>();
     members.forEach(

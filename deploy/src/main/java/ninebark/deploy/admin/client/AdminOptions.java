@@ -2,8 +2,11 @@ package ninebark.deploy.admin.client;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import ninebark.deploy.membership.MemberRelay;
+import ninebark.deploy.membership.Membership;
 import ninebark.gateway.services.admin.AdminJson;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -74,6 +77,20 @@ public final class AdminOptions {
   /** Sends a request and returns the response. */
   public String send(Request request) throws IOException, InterruptedException {
     return request.send(client());
+  }
+
+  /** Sends a query that also works on a member of a cluster without a gateway. */
+  public String queryOnAnyMember(String path, Map<String, String> parameters)
+      throws IOException, InterruptedException {
+    try {
+      return client().query(path, parameters);
+    } catch (IOException failure) {
+      var member =
+          profile.isPresent()
+              ? Optional.<Membership>empty()
+              : LocalMember.find(data, admin, authorities);
+      return MemberRelay.query(member.orElseThrow(() -> failure), path, parameters);
+    }
   }
 
   public AdminClient client() throws IOException {

@@ -76,7 +76,7 @@ public final class ChosenServer {
     }
   }
 
-  private static URI parse(String option, String text) throws IOException {
+  static URI parse(String option, String text) throws IOException {
     try {
       var address = new URI(text.contains("://") ? text : "http://" + text);
       if (address.getHost() != null && List.of("http", "https").contains(address.getScheme())) {

@@ -1,6 +1,7 @@
 package ninebark.deploy.admin.client;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -10,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import ninebark.deploy.setup.plan.DataFolder;
 
 /**
  * The running servers on this machine that a user may administer: their own, and for root also
@@ -93,6 +95,41 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
     }
     found.sort(Comparator.comparing(server -> server.admin().toString()));
     return new LocalServers(List.copyOf(found), List.copyOf(others), user == 0);
+  }
+
+  /**
+   * Returns the data folders of the members of clusters that run as this user, and for root also as
+   * a service. Each process keeps the lock of its folder open.
+   */
+  static List<Path> memberFolders() throws IOException {
+    if (!Files.exists(PROCESSES.resolve("self/fd"))) {
+      return List.of();
+    }
+    int user = user(PROCESSES.resolve("self"));
+    var folders = new TreeSet<Path>();
+    for (var process : javaProcesses(PROCESSES)) {
+      try (var files = Files.list(process.resolve("fd"))) {
+        int owner = user(process);
+        if ((owner == user || (user == 0 && owner < FIRST_PERSON))
+            && network(process).equals(network(PROCESSES.resolve("self")))) {
+          files.flatMap(file -> memberFolder(file).stream()).forEach(folders::add);
+        }
+      } catch (IOException | UncheckedIOException unreadable) {
+        // The process has ended, or it has more rights than this process.
+      }
+    }
+    return List.copyOf(folders);
+  }
+
+  private static Optional<Path> memberFolder(Path openFile) {
+    try {
+      return Optional.of(Files.readSymbolicLink(openFile))
+          .filter(file -> file.endsWith(DataFolder.LOCK))
+          .map(Path::getParent)
+          .filter(folder -> Files.exists(folder.resolve(DataFolder.MEMBERSHIP)));
+    } catch (IOException closed) {
+      return Optional.empty();
+    }
   }
 
   private static List<Path> javaProcesses(Path processes) throws IOException {

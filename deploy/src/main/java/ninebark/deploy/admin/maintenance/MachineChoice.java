@@ -13,7 +13,7 @@ final class MachineChoice {
   @Parameters(
       paramLabel = "NAME",
       description =
-          "Machines, as 'ninebark node list' shows them (default: the machine that gets the command).")
+          "Machines, as 'ninebark node list' shows them (default: this machine, or the one that --admin names).")
   private List<String> names = new ArrayList<>();
 
   @Option(

@@ -23,7 +23,7 @@ public final class MaintenanceCommand extends CommandGroup {
   @Command(
       name = "start",
       description =
-          "Begin a maintenance, or give it a new end. This stops no machine, and is refused if 'ninebark node ok-to-stop' says no.")
+          "Begin a maintenance, or extend it. This stops no machine, and is refused if 'ninebark node ok-to-stop' says no.")
   int start(
       @Mixin MachineChoice machines,
       @Option(

@@ -35,7 +35,7 @@ public record MaintenanceEndpoints(
     Supplier<Roster> roster,
     Supplier<Set<String>> notServing,
     String self) {
-  static final String OK_TO_STOP = "/nodes/ok-to-stop";
+  public static final String OK_TO_STOP = "/nodes/ok-to-stop";
   static final String START = "/nodes/maintenance/start";
   static final String END = "/nodes/maintenance/end";
   static final String NAMES = "names";
@@ -46,7 +46,7 @@ public record MaintenanceEndpoints(
 
   private static final StopCheck.Verdict OF_SINGLE_SERVER =
       new StopCheck.Verdict(
-          false, List.of(), "this server", List.of("it is the only one"), List.of(), 0);
+          false, List.of(), "this server", List.of("it is the only one"), List.of(), 0, 0);
 
   public Map<String, AdminEndpoint> endpoints() {
     return Map.of(
@@ -86,7 +86,7 @@ public record MaintenanceEndpoints(
     var machines = select(request);
     var time = Duration.ofSeconds(request.number(SECONDS, 0, Integer.MAX_VALUE, 0));
     boolean isForced = request.parameter(FORCE).isPresent();
-    // A maintenance that only gets a new end adds no risk.
+    // A maintenance that is only extended adds no risk.
     var obstacles =
         maintenance.start(
             machines,

@@ -43,7 +43,7 @@ public final class OkToStopCommand implements Callable<Integer> {
     var deadline = Deadline.after(patience);
     while (true) {
       var response =
-          server.send(to -> to.query(MaintenanceEndpoints.OK_TO_STOP, machines.parameters()));
+          server.queryOnAnyMember(MaintenanceEndpoints.OK_TO_STOP, machines.parameters());
       var verdict = AdminJson.read(response, StopCheck.Verdict.class);
       if (verdict.mayStop() || deadline.left().isZero()) {
         server.print(server.json() ? response : verdict.text());

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
       "",
       "Below that: the drives, how many of them may fail now, the space, and any background work in progress.",
       "",
-      "Works with any server that has the role gateway."
+      "Works on every member of a cluster. One without the role gateway asks a gateway."
     },
     footer = {
       "",
@@ -41,7 +41,7 @@ public final class StatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var response = server.send(to -> to.query(StatusEndpoints.STATUS, Map.of()));
+    var response = server.queryOnAnyMember(StatusEndpoints.STATUS, Map.of());
     var status = AdminJson.read(response, StatusView.class);
     server.print(server.json() ? response : StatusReport.of(status, details));
     return switch (status.health()) {

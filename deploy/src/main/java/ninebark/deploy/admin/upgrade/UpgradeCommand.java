@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
       "Show or finish the upgrade to the release that the server runs.",
       "",
       "After an upgrade, new features stay off and the previous release can return, until the"
-          + " upgrade is finished: by this command, or after seven days without a restart.",
+          + " upgrade is finished: by this command, or after seven days without a restart. In a cluster, all machines must run the new release for that.",
       "Without a subcommand, this shows the status.",
       ""
     })

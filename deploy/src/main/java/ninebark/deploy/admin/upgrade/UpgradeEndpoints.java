@@ -1,6 +1,8 @@
 package ninebark.deploy.admin.upgrade;
 
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminEndpoint.Response;
@@ -17,15 +19,22 @@ public final class UpgradeEndpoints {
 
   /**
    * @param release version of this server
+   * @param obstacleOfMembers see {@link ClusterUpgrade}; always empty for a single server
    */
-  public static Map<String, AdminEndpoint> of(Index index, String release) {
+  public static Map<String, AdminEndpoint> of(
+      Index index, String release, Supplier<Optional<String>> obstacleOfMembers) {
     return Map.of(
         STATUS,
         AdminEndpoint.get(
-            AdminAction.GET_STATUS, _ -> Response.json(UpgradeView.of(release, index.upgrade()))),
+            AdminAction.GET_STATUS,
+            _ ->
+                Response.json(
+                    UpgradeView.of(release, ClusterUpgrade.state(index, obstacleOfMembers)))),
         FINISH,
         AdminEndpoint.post(
             AdminAction.MANAGE_DISKS,
-            _ -> Response.json(UpgradeView.of(release, index.finishUpgrade()))));
+            _ ->
+                Response.json(
+                    UpgradeView.of(release, ClusterUpgrade.finish(index, obstacleOfMembers)))));
   }
 }

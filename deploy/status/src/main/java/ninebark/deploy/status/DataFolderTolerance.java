@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -126,6 +127,22 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
     };
   }
 
+  /** Returns how many machines or AZs may fail in a healthy cluster before its index stops. */
+  int indexSurvives(Function<Replicas.Replica, String> domain) {
+    return switch (snapshot.replicas()) {
+      case Replicas.Single _ -> Integer.MAX_VALUE;
+      case Replicas.Reported reported ->
+          reported
+              .groups(snapshot.trouble().partitions())
+              .mapToInt(group -> group.survived(domain))
+              .min()
+              .orElseThrow();
+      // The voters are unknown, so this is what any index in so many AZs survives.
+      case Replicas.Unavailable _ ->
+          Math.min(1, minority(snapshot.member().map(own -> own.indexAzs().size()).orElse(1)));
+    };
+  }
+
   private static int minority(int replicaCount) {
     return (replicaCount - 1) / 2;
   }
@@ -216,7 +233,7 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
     };
   }
 
-  private static int spareReplicas(Replicas.Reported group) {
+  static int spareReplicas(Replicas.Reported group) {
     int onlineCount = (int) group.all().stream().filter(Replicas.Replica::isOnline).count();
     return Math.max(0, onlineCount - group.all().size() / 2 - 1);
   }

@@ -77,6 +77,18 @@ public record Finding(
     return FindingText.valueOf(kind).category();
   }
 
+  /** Returns true if the finding describes only drives, machines and the redundancy on them. */
+  boolean isAboutHardware() {
+    return switch (category()) {
+      case DRIVE, MACHINE, IMPAIRMENT, CONSEQUENCE, DECAY -> true;
+      case SYMPTOM, OTHER, NONE -> FindingText.OF_HARDWARE.contains(FindingText.valueOf(kind));
+    };
+  }
+
+  Finding withoutPrivateDetails() {
+    return new Finding(level, alert.text, remedy, kind, "", alert);
+  }
+
   public static Level worst(Collection<Finding> findings) {
     return findings.stream().map(Finding::level).max(Comparator.naturalOrder()).orElse(Level.OK);
   }

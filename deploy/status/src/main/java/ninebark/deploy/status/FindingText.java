@@ -462,6 +462,19 @@ public enum FindingText {
       "check 'ninebark node list'; then start {node-2} once with --rejoin and a token of 'ninebark node invite'",
       SUBJECT,
       PRIVATE),
+  SETTINGS_DIFFER(
+      Level.WARNING,
+      Category.OTHER,
+      "the gateways differ in {1 setting} that must be equal[: {scrub.hdd-interval is 14 d on gw-1, gw-2, but 30 d on gw-3}]",
+      "give all gateways the same values, and restart those that you have changed",
+      PUBLIC,
+      PRIVATE),
+  ONLY_ON_GATEWAYS(
+      Level.OK,
+      Category.NONE,
+      "{2 further findings} may name buckets or keys, which a machine that only stores does not learn",
+      "run 'ninebark status' on a gateway to see everything",
+      PUBLIC),
   DISKS_WAIT(
       Level.WARNING,
       Category.OTHER,
@@ -902,6 +915,23 @@ public enum FindingText {
       "run 'ninebark migrate' to copy the remaining objects, and then 'ninebark migrate finish'",
       PUBLIC,
       PUBLIC);
+
+  /** The findings about hardware whose categories do not tell that. */
+  static final Set<FindingText> OF_HARDWARE =
+      Set.of(
+          ANY_MACHINE_MAY_FAIL,
+          DISKS_WAIT,
+          DISK_ALMOST_FULL,
+          DISK_FULL,
+          DISK_HAD_ERRORS,
+          GATEWAYS_IN_ONE_AZ,
+          INDEX_IN_FEW_AZS,
+          MACHINE_NOT_JOINED,
+          MAINTENANCE,
+          MAINTENANCE_AWAY,
+          MAINTENANCE_CATCHING_UP,
+          ONE_AZ,
+          TWO_AZS);
 
   /** The workers that have as much work as clients give them, by their writes and their rules. */
   private static final Set<String> WORKERS_FOR_CLIENTS =

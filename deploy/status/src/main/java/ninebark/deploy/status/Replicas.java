@@ -3,7 +3,10 @@ package ninebark.deploy.status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionList;
@@ -86,6 +89,23 @@ sealed interface Replicas {
           all.stream()
               .map(one -> names.contains(one.name) ? Replica.offline(one.name, one.az) : one)
               .toList());
+    }
+
+    /** Returns how many failure domains may fail while all replicas work, the fullest first. */
+    int survived(Function<Replica, String> domain) {
+      var largestFirst =
+          all.stream()
+              .collect(Collectors.groupingBy(domain, Collectors.counting()))
+              .values()
+              .stream()
+              .sorted(Comparator.reverseOrder())
+              .toList();
+      long left = all.size();
+      int count = 0;
+      while (count < largestFirst.size() && left - largestFirst.get(count) > all.size() / 2) {
+        left -= largestFirst.get(count++);
+      }
+      return count;
     }
 
     boolean hasMajority() {

@@ -122,6 +122,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
    * @param refused returns the access logs and inventories that their target buckets refuse
    * @param backup returns the state of the backup, if there is one
    * @param sites returns the state of the replication to and from second sites
+   * @param ofProcess returns the findings about the alerts and the settings of this process
    */
   public record Sources(
       CurrentClusterMap map,
@@ -160,7 +161,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<List<TierStatus>> tiers,
       Supplier<List<SiteStatus>> sites,
       Supplier<Timekeeper.State> time,
-      Supplier<List<Finding>> ofAlerts,
+      Supplier<List<Finding>> ofProcess,
       FailedCommandMonitor failedCommands,
       Workers workers) {}
 
@@ -487,7 +488,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         .map(last -> last.next(snapshot))
         .orElseGet(() -> StatusEvaluation.of(snapshot))
         .withCauses(slowParts(snapshot))
-        .withLast(sources.ofAlerts().get());
+        .withLast(sources.ofProcess().get());
   }
 
   /** Returns the present findings, with the most important first. */

@@ -26,17 +26,15 @@ public final class StatusEndpoints {
     return Map.of(
         STATUS,
         AdminEndpoint.get(
-            AdminAction.GET_STATUS,
-            _ -> {
-              var now = collector.survey();
-              return Response.json(
-                  StatusView.of(
-                      endpoint,
-                      now,
-                      Optional.of(collector.forecast(now)),
-                      space.view(now.snapshot())));
-            }),
+            AdminAction.GET_STATUS, _ -> Response.json(view(endpoint, collector, space))),
         REQUESTS,
         AdminEndpoint.get(AdminAction.GET_STATUS, _ -> Response.json(requests.periods())));
+  }
+
+  /** Returns the whole status, for which other machines are asked too. */
+  public static StatusView view(String endpoint, StatusCollector collector, SpaceCollector space) {
+    var now = collector.survey();
+    return StatusView.of(
+        endpoint, now, Optional.of(collector.forecast(now)), space.view(now.snapshot()));
   }
 }

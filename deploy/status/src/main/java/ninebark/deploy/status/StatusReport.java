@@ -3,6 +3,7 @@ package ninebark.deploy.status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,9 @@ public final class StatusReport {
   private static final int MAX_LISTED_NODES = 30;
   private static final int MAX_LISTED_DRIVES = 48;
 
+  /** The findings of one kind that are shown without details, such as those of full disks. */
+  private static final int MAX_ALIKE = 5;
+
   /** A younger verdict on the drives needs no remark on its age. */
   private static final int FRESH_SECONDS = 60;
 
@@ -44,10 +48,7 @@ public final class StatusReport {
               case CRITICAL ->
                   "CRITICAL: something does not work, or the next failure may lose data.\n\n";
             });
-    for (var finding : status.findings()) {
-      text.append(labelled("%-10s".formatted(FindingText.label(finding.level())), finding.what()));
-      text.append(labelled("          -> ", finding.remedy()));
-    }
+    text.append(findings(status.findings(), isDetailed ? Integer.MAX_VALUE : MAX_ALIKE));
     text.append(status.findings().isEmpty() ? "" : "\n").append(drives(status)).append('\n');
     if (isDetailed || status.classes().size() > 1) {
       text.append(classes(status)).append('\n');
@@ -69,6 +70,28 @@ public final class StatusReport {
     if (!status.work().isBackgroundLeader()) {
       text.append(
           "Another gateway does the background work. Its 'status' has the current figures.\n");
+    }
+    return text.toString();
+  }
+
+  private static String findings(List<Finding> all, int maxAlike) {
+    var totals = all.stream().collect(Collectors.groupingBy(Finding::kind, Collectors.counting()));
+    var counts = new HashMap<String, Integer>();
+    var text = new StringBuilder();
+    for (var finding : all) {
+      var label = "%-10s".formatted(FindingText.label(finding.level()));
+      // Servers before release 0.4.0 name no kinds.
+      int before = finding.kind().isEmpty() ? 0 : counts.merge(finding.kind(), 1, Integer::sum) - 1;
+      if (before < maxAlike) {
+        text.append(labelled(label, finding.what()))
+            .append(labelled("          -> ", finding.remedy()));
+      } else if (before == maxAlike) {
+        text.append(
+            labelled(
+                label,
+                "and %d more of this kind, which --details lists"
+                    .formatted(totals.get(finding.kind()) - maxAlike)));
+      }
     }
     return text.toString();
   }
@@ -299,7 +322,7 @@ public final class StatusReport {
                             state(disk)),
                     LinkedHashMap::new,
                     Collectors.toList()));
-    if (rows.size() > MAX_LISTED_DRIVES && !status.hasLocalDisks()) {
+    if ((rows.size() > MAX_LISTED_DRIVES || rows.isEmpty()) && !status.hasLocalDisks()) {
       return nodes(status);
     }
     var table =

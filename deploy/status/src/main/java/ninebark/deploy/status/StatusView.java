@@ -21,6 +21,7 @@ import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.FaultTolerance;
+import ninebark.storagenode.units.Amounts;
 
 /**
  * The state of the store, as {@code GET /status} returns it. Bytes include parity; disks on one
@@ -58,6 +59,8 @@ public record StatusView(
     Work work,
     Optional<SpaceView> space,
     Optional<Verdict> verdict) {
+  private static final int MAX_RELAYED_ROWS = 200;
+
   /**
    * The age of what is known about the drives.
    *
@@ -199,7 +202,25 @@ public record StatusView(
       boolean rebalancing,
       int lostStripes,
       Optional<Instant> oldestUnverified,
-      Map<String, Worker.Status> workers) {}
+      Map<String, Worker.Status> workers) {
+    private Work withoutWorkers() {
+      return new Work(
+          isBackgroundLeader,
+          repairsByRemainingRedundancy,
+          oldestRepair,
+          garbage,
+          abandonedUploads,
+          erasesEarly,
+          dailyReencoding,
+          reclaimableBytes,
+          lifecycleOverdueSeconds,
+          movingGroups,
+          rebalancing,
+          lostStripes,
+          oldestUnverified,
+          Map.of());
+    }
+  }
 
   /** Data older than a day that was re-encoded today, or could not be. */
   record DailyReencoding(boolean running, Instant started, long bytes, long failedVersions) {}
@@ -233,6 +254,45 @@ public record StatusView(
         work(snapshot),
         space,
         verdict(snapshot));
+  }
+
+  /**
+   * Returns the status for a member without a gateway. It must fit into one reply between members,
+   * so a large cluster is described only by its machines. A machine without keys learns about the
+   * hardware, but no names of buckets or keys, and no texts of errors.
+   */
+  public StatusView forMember(boolean holdsKeys) {
+    var shown = new ArrayList<>(findings);
+    shown.removeIf(one -> !holdsKeys && !one.isAboutHardware());
+    int hiddenCount = findings.size() - shown.size();
+    shown.replaceAll(one -> holdsKeys ? one : one.withoutPrivateDetails());
+    shown.subList(Math.min(shown.size(), MAX_RELAYED_ROWS), shown.size()).clear();
+    if (hiddenCount > 0) {
+      shown.add(FindingText.ONLY_ON_GATEWAYS.with(Amounts.count(hiddenCount, "further finding")));
+    }
+    return new StatusView(
+        at,
+        health,
+        hasOnlyTenantWarnings,
+        holdsKeys ? headline : health.name(),
+        endpoint,
+        shown,
+        usedBytes,
+        capacityBytes,
+        forecast,
+        outlook,
+        rebuildSeconds,
+        durability,
+        azs,
+        classes,
+        holdsKeys ? index : new Index(index.error, index.replicas, List.of()),
+        nodes,
+        links,
+        hasLocalDisks,
+        disks.size() > MAX_RELAYED_ROWS ? List.of() : disks,
+        holdsKeys ? work : work.withoutWorkers(),
+        space,
+        verdict);
   }
 
   private static Optional<Verdict> verdict(StatusSnapshot snapshot) {
@@ -312,7 +372,11 @@ public record StatusView(
     return new Tolerance(
         groups.groupCount(),
         groups.completeCount(),
-        snapshot.hasLocalDisks() ? survived.descriptionOfDrives() : survived.description(),
+        snapshot.hasLocalDisks()
+            ? survived.descriptionOfDrives()
+            : survived.description(
+                snapshot.dataFolders().indexSurvives(Replicas.Replica::name),
+                snapshot.dataFolders().indexSurvives(Replicas.Replica::az)),
         remaining,
         groups.kind().scheme().m(),
         groups.acceptsWrites(),

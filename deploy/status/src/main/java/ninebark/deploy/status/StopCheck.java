@@ -31,7 +31,8 @@ public final class StopCheck {
    * @param subject the machines in words
    * @param obstacles what would go wrong; empty if they may be stopped
    * @param alsoAbsent the other machines that are offline or in maintenance
-   * @param spareShards the further disks that the weakest stripe could lose meanwhile
+   * @param spareShards the further shards that the weakest stripe could lose meanwhile
+   * @param spareReplicas the same for the replicas of the weakest partition of the index
    */
   public record Verdict(
       boolean mayStop,
@@ -39,18 +40,17 @@ public final class StopCheck {
       String subject,
       List<String> obstacles,
       List<String> alsoAbsent,
-      int spareShards) {
+      int spareShards,
+      int spareReplicas) {
     public String text() {
       var text =
           new StringBuilder(
               mayStop
-                  ? "OK: %s may be stopped now. Reads and writes continue, %s.%n"
+                  ? "OK: %s may be stopped now, and reads and writes continue.%nMeanwhile, the weakest objects have %s, and the index has %s.%n"
                       .formatted(
                           subject,
-                          spareShards == 0
-                              ? "but some objects become unreadable if one more disk fails meanwhile"
-                              : "and all objects survive the failure of "
-                                  + Amounts.count(spareShards, "more disk"))
+                          Amounts.count(spareShards, "spare shard"),
+                          Amounts.count(spareReplicas, "spare replica"))
                   : "NO: do not stop %s now, because%n".formatted(subject));
       obstacles.forEach(reason -> text.append("  - " + reason + "\n"));
       if (!alsoAbsent.isEmpty()) {
@@ -122,7 +122,8 @@ public final class StopCheck {
         snapshot.roster().describe(stopping),
         obstacles,
         absent.stream().filter(name -> !stopping.contains(name)).toList(),
-        spareShards);
+        spareShards,
+        spareReplicas());
   }
 
   private int spareShards(StripeKind kind, Predicate<DiskId> isAbsent) {
@@ -147,6 +148,16 @@ public final class StopCheck {
         kind,
         isAbsent.negate().and(snapshot::isWritable),
         isAbsent.or(disk -> !snapshot.isReadable(disk)));
+  }
+
+  private int spareReplicas() {
+    return snapshot.replicas() instanceof Replicas.Reported reported
+        ? reported
+            .groups(snapshot.trouble().partitions())
+            .mapToInt(group -> DataFolderTolerance.spareReplicas(group.without(absent)))
+            .min()
+            .orElseThrow()
+        : 0;
   }
 
   private Optional<String> indexObstacle() {

@@ -1258,6 +1258,8 @@ class StatusEvaluationTest {
   void machines_may_stop_while_shards_index_and_a_gateway_are_left() {
     formCluster();
     assertThat(obstaclesToStop("node-0", "node-4")).isEmpty();
+    assertThat(StopCheck.of(evaluated(), Set.of("node-0"), Set.of()).text())
+        .contains("1 spare shard,", "0 spare replicas");
     assertThat(obstaclesToStop("node-3", "node-4", "node-5"))
         .containsExactly("some objects in RS(6,2) might become unreadable");
     assertThat(obstaclesToStop("node-0", "node-1"))
@@ -1340,5 +1342,46 @@ class StatusEvaluationTest {
     assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
     assertThat(evaluated().findings().toString())
         .contains("all 8 machines are online", "nothing is missing there now");
+  }
+
+  @Test
+  void the_machines_that_may_fail_count_the_index() {
+    formCluster();
+    var view = StatusView.of("", evaluated(), Optional.empty(), Optional.empty());
+
+    assertThat(view.classes().getFirst().tolerance().orElseThrow().survives())
+        .startsWith("survives any 2 drives, or 1 node, or 1 AZ; the shards alone survive 2 nodes");
+  }
+
+  @Test
+  void a_machine_without_keys_learns_the_health_and_the_hardware_but_no_bucket() {
+    offline(5);
+    formCluster();
+    trouble =
+        only(
+            all ->
+                all.refused =
+                    List.of(Phrase.of("payroll", "the log of bucket payroll is refused")));
+    var view = StatusView.of("", evaluated(), Optional.empty(), Optional.empty());
+
+    assertThat(AdminJson.write(view.forMember(true))).contains("payroll");
+    assertThat(AdminJson.write(view.forMember(false)))
+        .doesNotContain("payroll")
+        .contains("machine node-5 is offline", "1 further finding");
+    assertThat(view.forMember(false).health()).isEqualTo(view.health());
+  }
+
+  @Test
+  void the_report_of_a_large_cluster_stays_short_when_all_its_disks_are_almost_full() {
+    for (int disk = 8; disk < 300; disk++) {
+      add(disk);
+      is(disk, DiskState.UP, 95);
+    }
+    var view = StatusView.of("", evaluated(), Optional.empty(), Optional.empty());
+
+    assertThat(StatusReport.of(view, false))
+        .contains("and 287 more of this kind")
+        .hasSizeLessThan(3000);
+    assertThat(StatusReport.of(view.forMember(false), false)).contains("nodes online");
   }
 }

@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
  * previous release can return, which could not read them. The index stores the feature level in
  * use. This level never falls, so it also holds while a replica is offline.
  *
- * <p>An upgrade is finished by {@link #finish}, or some days after all replicas run the new
- * release. A new store uses the level of its first release at once.
+ * <p>An upgrade is finished by {@link #finish}. A single server also finishes it by itself after
+ * the {@link Upgrade#TRIAL_TIME}. A cluster leaves that to its gateways, because only they know the
+ * members without a replica. A new store uses the level of its first release at once.
  *
  * <p>Threads: one of its own polls the replicas; callers wait for a running check.
  */
@@ -31,9 +32,6 @@ public final class FeatureLevelGate implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelGate.class);
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(20);
   private static final Duration IDLE_INTERVAL = Duration.ofDays(1);
-
-  /** Time to try a new release before its upgrade finishes by itself. */
-  private static final Duration TRIAL_TIME = Duration.ofDays(7);
 
   /** The replicas of a starting cluster become available one after the other. */
   private static final Duration STARTUP_TIME = Duration.ofSeconds(10);
@@ -57,7 +55,7 @@ public final class FeatureLevelGate implements AutoCloseable {
   private final Features features;
   private volatile long clusterLevel = Upgrade.OLDEST_LEVEL;
 
-  /** End of the trial time; empty until all replicas run this release. */
+  /** End of the trial time of a single server; empty until it has begun. */
   private Optional<Deadline> trialEnd = Optional.empty();
 
   private IOException refusal = new IOException("replicas not queried yet");
@@ -84,21 +82,20 @@ public final class FeatureLevelGate implements AutoCloseable {
       if (clusterLevel >= features.level()) {
         return IDLE_INTERVAL;
       }
-      if (index.query(new Query.ReadClusterMap()).isEmpty()) {
-        return POLL_INTERVAL; // A new store, see beginStore().
+      if (voters.isPresent() || index.query(new Query.ReadClusterMap()).isEmpty()) {
+        return POLL_INTERVAL; // A cluster, or a new store; see beginStore().
       }
-      requireReplicas();
       if (trialEnd.isEmpty()) {
-        trialEnd = Optional.of(Deadline.after(TRIAL_TIME));
+        trialEnd = Optional.of(Deadline.after(Upgrade.TRIAL_TIME));
         LOG.info(
-            "all replicas of the index run the new release. Its new features begin with 'ninebark"
+            "this server runs a new release. Its new features begin with 'ninebark"
                 + " upgrade finish', or after {} days; until then the previous release can return",
-            TRIAL_TIME.toDays());
+            Upgrade.TRIAL_TIME.toDays());
       } else if (trialEnd.get().left().isZero()) {
         raise();
       }
     } catch (IOException failure) {
-      LOG.debug("some replicas run an older release than this process", failure);
+      LOG.debug("the feature level cannot be read or raised now", failure);
     } finally {
       lock.unlock();
     }

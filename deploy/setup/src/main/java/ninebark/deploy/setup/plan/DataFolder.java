@@ -47,7 +47,7 @@ public record DataFolder(Path root, Channel lock, UUID cluster) implements AutoC
   static final String FORMAT = "ninebark data folder, format 6";
 
   private static final String FORMAT_FILE = "FORMAT";
-  static final String LOCK = "LOCK";
+  public static final String LOCK = "LOCK";
   private static final String RECOVERY_LOCK = "LOCK.recovery";
   private static final String PROBE = "FORMAT.probe";
 
