@@ -10,6 +10,7 @@ from client import BUCKET, KEY, SECRET, TIMEOUT, fetch
 from machines import DATA_DRIVES, MACHINES, drive, inner, on, sh, spawn, until
 
 HEALTH_TIMEOUT = 2
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 def version(store, checkout=None):
@@ -76,7 +77,8 @@ class Ninebark(Store):
                   "listen": "0.0.0.0:9000", "admin": "0.0.0.0:9001", "stripes": {"cache": {"memory-bytes": 0}},
                   "alerts": {"bench": {"kind": "webhook", "url": inbox.url(machine)}}}
         pathlib.Path(f"m{machine}.yaml").write_text(json.dumps(config))
-        return self.command(f"server --config m{machine}.yaml")
+        # Three JVMs that optimize all their code would take the few cores that they share for the whole scenario.
+        return f"env NINEBARK_JAVA_OPTS='@{ROOT}/.ci/compiler-options -XX:+UseSerialGC' " + self.command(f"server --config m{machine}.yaml")
 
     def form(self):
         for m in MACHINES:

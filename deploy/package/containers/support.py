@@ -13,8 +13,8 @@ import botocore.config
 
 DEADLINE_SECONDS = 600
 KEYS = ("PACKAGETESTKEY", "package-test-secret-1234")
-# The servers of a test end before the JVM's second compiler has paid for itself.
-JAVA_OPTIONS = "-XX:TieredStopAtLevel=1"
+# The servers of a test end before the JVM's second compiler and G1 have paid for themselves.
+JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 
 
 class Failure(Exception):

@@ -3,26 +3,16 @@ package ninebark.deploy.packaging;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
-import javax.crypto.Cipher;
-import javax.crypto.spec.SecretKeySpec;
-import javax.management.ObjectName;
 import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.Program;
-import ninebark.erasure.Codecs;
-import ninebark.erasure.Scheme;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -150,19 +140,19 @@ class LauncherTest {
   /** The limits are files of the control groups above that of the server, in version 1 or 2. */
   @ParameterizedTest
   @CsvSource({
-    "2, 256, '', 8192, 160, 1",
-    "4, 8, '', 2048, 320, 2",
-    "64, 256, '', 8192, 2730, 4",
-    "64, 2, '', 512, 170, 1",
-    "64, 256, memory.max=max;cpu.max=max 100000, 8192, 2730, 4",
-    "64, 256, memory.max=4294967296, 1024, 341, 2",
-    "64, 256, cpu.max=250000 100000, 8192, 240, 1",
-    "64, 256, memory/memory.limit_in_bytes=4294967296, 1024, 341, 2",
-    "64, 256, cpu/cpu.cfs_quota_us=50000;cpu/cpu.cfs_period_us=100000, 8192, 160, 1",
-    "64, 256, cpu/cpu.cfs_quota_us=-1;cpu/cpu.cfs_period_us=100000, 8192, 2730, 4"
+    "2, 256, '', 8192, 2, 1",
+    "4, 8, '', 2048, 4, 2",
+    "64, 256, '', 8192, 64, 4",
+    "64, 2, '', 512, 21, 1",
+    "64, 256, memory.max=max;cpu.max=max 100000, 8192, 64, 4",
+    "64, 256, memory.max=4294967296, 1024, 42, 2",
+    "64, 256, cpu.max=250000 100000, 8192, 3, 1",
+    "64, 256, memory/memory.limit_in_bytes=4294967296, 1024, 42, 2",
+    "64, 256, cpu/cpu.cfs_quota_us=50000;cpu/cpu.cfs_period_us=100000, 8192, 1, 1",
+    "64, 256, cpu/cpu.cfs_quota_us=-1;cpu/cpu.cfs_period_us=100000, 8192, 64, 4"
   })
   void the_settings_follow_the_cores_within_the_memory(
-      int cores, int memoryGib, String limits, int heapMib, int youngMib, int arenas)
+      int cores, int memoryGib, String limits, int heapMib, int bufferArenas, int arenas)
       throws Exception {
     simulateMachine(cores, memoryGib);
     for (var limit : Pattern.compile("([^;]+)=([^;]+)").matcher(limits).results().toList()) {
@@ -174,7 +164,7 @@ class LauncherTest {
     assertThat(output("recover"))
         .contains(
             "-Xmx" + heapMib + "m",
-            "-XX:MaxNewSize=" + youngMib + "m",
+            "numDirectArenas=" + bufferArenas + " ",
             "and " + arenas + " arenas");
   }
 
@@ -189,74 +179,11 @@ class LauncherTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "3, '', true, true",
-    "4, '', false, false",
-    "2, -XX:+TieredCompilation, false, true",
-    "2, -Xmx1g -XX:+UseG1GC, true, false"
-  })
-  void few_cores_get_other_compilers_and_another_collector_unless_the_owner_chooses(
-      int cores, String chosen, boolean isReserved, boolean isSerial) throws Exception {
-    simulateMachine(cores, 8);
-    javaOptions = chosen;
-    var flags = output("recover");
-    assertThat(flags.contains("MaxNodeLimit")).isEqualTo(isReserved);
-    assertThat(flags.contains("Tier3")).isEqualTo(isReserved);
-    assertThat(flags.contains("UseSerialGC")).isEqualTo(isSerial);
-  }
-
-  /** A renamed method or another JDK could silently make these loops many times slower. */
-  @Test
-  void on_few_cores_a_real_jvm_optimizes_the_byte_loops_and_not_the_other_code() throws Exception {
-    simulateMachine(2, 8);
-    var command = new ArrayList<String>();
-    command.add(Path.of(System.getProperty("java.home"), "bin/java").toString());
-    Pattern.compile("-XX:\\S+")
-        .matcher(output("recover"))
-        .results()
-        .forEach(flag -> command.add(flag.group()));
-    command.addAll(
-        List.of(
-            "-Xbatch", "-cp", System.getProperty("java.class.path"), ByteLoops.class.getName()));
-    var jvm = new ProcessBuilder(command).redirectErrorStream(true).start();
-
-    assertThat(new String(jvm.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-        .contains(
-            " 4 0 sun.security.provider.MD5.implCompress(",
-            " 4 0 sun.security.provider.SHA2.implCompress(",
-            " 4 0 com.sun.crypto.provider.GHASH.",
-            " 4 0 ninebark.erasure.kernel.TableKernel",
-            " 4 0 ninebark.storagenode.task.Reconstruction.add(",
-            " 1 0 java.security.MessageDigest.digest(")
-        .doesNotContain(" 4 0 java.");
-    assertThat(jvm.waitFor()).isZero();
-  }
-
-  /** Runs loops over bytes, and prints the tier and the state of each compiled method. */
-  static final class ByteLoops {
-    void main() throws Exception {
-      var bytes = new byte[1024];
-      var shards = new MemorySegment[6];
-      Arrays.setAll(shards, _ -> Arena.global().allocate(bytes.length, 64));
-      var codec = Codecs.named("table", Scheme.rs(4, 2));
-      var cipher = Cipher.getInstance("AES/GCM/NoPadding");
-      var add =
-          Class.forName("ninebark.storagenode.task.Reconstruction")
-              .getDeclaredMethod("add", MemorySegment.class, MemorySegment.class);
-      add.setAccessible(true);
-      for (int round = 0; round < 3000; round++) {
-        MessageDigest.getInstance("MD5").digest(bytes);
-        MessageDigest.getInstance("SHA-256").digest(bytes);
-        cipher.init(Cipher.ENCRYPT_MODE, new SecretKeySpec(bytes, 0, 32, "AES"));
-        cipher.doFinal(bytes);
-        codec.encode(shards, bytes.length);
-        add.invoke(null, shards[0], shards[1]);
-      }
-      var commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
-      IO.println(
-          ManagementFactory.getPlatformMBeanServer()
-              .invoke(commands, "compilerCodelist", null, null));
-    }
+  @CsvSource({"1, 1", "2, 8", "16, 64"})
+  void the_jvm_chooses_the_compilers_and_the_collector_of_a_server(int cores, int memoryGib)
+      throws Exception {
+    simulateMachine(cores, memoryGib);
+    assertThat(output("recover")).doesNotContainPattern("Tier|Threshold|NodeLimit|Use\\w+GC");
   }
 
   @Test
