@@ -103,6 +103,7 @@ final class MemberBackend implements StoreBackend {
     // not keep the cluster awake.
     var ofNodes = member.self().has(ProcessRole.GATEWAY) ? resources.activity() : new Activity();
     nodes = resources.add(member.identity().connect(Set.of(), ofNodes, inputs.meters()));
+    ownDisks.ifPresent(own -> nodes.readCachedFrom(own::disk));
     links = new LinkSurvey(member.file(), nodes);
     place.memberServer().answer(LinkSurvey.REQUEST, _ -> links.own());
     member.file().onList(_ -> Thread.startVirtualThread(this::connectNodes));

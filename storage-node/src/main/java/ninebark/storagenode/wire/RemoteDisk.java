@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
@@ -30,7 +31,15 @@ final class RemoteDisk implements ShardDisk, DiskInspector {
   private final DiskId id;
   private final NodeClient node;
 
+  /** Returns the disk itself if it is online in this process. */
+  private final Supplier<Optional<ShardDisk>> local;
+
   RemoteDisk(DiskId id, NodeClient node) {
+    this(id, node, Optional::empty);
+  }
+
+  RemoteDisk(DiskId id, NodeClient node, Supplier<Optional<ShardDisk>> local) {
+    this.local = local;
     this.id = id;
     this.node = node;
   }
@@ -105,6 +114,11 @@ final class RemoteDisk implements ShardDisk, DiskInspector {
       ReadAhead ahead,
       Consumer<Optional<IOException>> onEnd)
       throws IOException {
+    var cached = local.get().flatMap(disk -> disk.cached(key));
+    if (cached.isPresent() && cached.get().read(offset, into)) {
+      onEnd.accept(Optional.empty());
+      return true;
+    }
     var request =
         new Message.ReadUnchecked(id, key, offset, Math.toIntExact(into.byteSize()), ahead);
     node.start(request, into, onEnd);

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -24,12 +25,17 @@ import ninebark.storagenode.file.DeviceClass;
 public final class RemoteDisks implements Disks {
   private final Supplier<StorageNodes.NodeSet> nodes;
   private final Supplier<ClusterMap> map;
+  private final Function<DiskId, Optional<ShardDisk>> ownDisks;
   private volatile DisksOfMap current = new DisksOfMap(-1, -1, Map.of());
 
   /** The disks of one epoch of the map, for one set of nodes. */
   private record DisksOfMap(long epoch, long nodes, Map<DiskId, RemoteDisk> disks) {}
 
-  RemoteDisks(Supplier<StorageNodes.NodeSet> nodes, Supplier<ClusterMap> map) {
+  RemoteDisks(
+      Supplier<StorageNodes.NodeSet> nodes,
+      Supplier<ClusterMap> map,
+      Function<DiskId, Optional<ShardDisk>> ownDisks) {
+    this.ownDisks = ownDisks;
     this.nodes = nodes;
     this.map = map;
   }
@@ -43,7 +49,8 @@ public final class RemoteDisks implements Disks {
       for (var location : currentMap.disks()) {
         var node = currentNodes.clients().get(location.node());
         if (node != null) {
-          disks.put(location.disk(), new RemoteDisk(location.disk(), node));
+          var id = location.disk();
+          disks.put(id, new RemoteDisk(id, node, () -> ownDisks.apply(id)));
         }
       }
       now = new DisksOfMap(currentMap.epoch(), currentNodes.version(), disks);

@@ -22,7 +22,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.task.DiskTasks;
 import ninebark.storagenode.trust.ClusterSecurity;
@@ -51,6 +53,7 @@ public final class StorageNodes implements AutoCloseable {
   private final Activity activity;
 
   private volatile NodeSet nodes;
+  private volatile Function<DiskId, Optional<ShardDisk>> ownDisks = _ -> Optional.empty();
 
   /** The clients of all known nodes; each change increases the version. */
   record NodeSet(long version, Map<String, NodeClient> clients) {}
@@ -215,7 +218,15 @@ public final class StorageNodes implements AutoCloseable {
 
   /** Returns the disks of a cluster map; other disks of the nodes are ignored. */
   public RemoteDisks disks(Supplier<ClusterMap> map) {
-    return new RemoteDisks(() -> nodes, map);
+    return new RemoteDisks(() -> nodes, map, id -> ownDisks.apply(id));
+  }
+
+  /**
+   * Lets downloads read what these disks of the same process have in the page cache, without the
+   * connection to their node. All other requests still use it, so that they share its limits.
+   */
+  public void readCachedFrom(Function<DiskId, Optional<ShardDisk>> own) {
+    ownDisks = own;
   }
 
   /** Returns the means to run tasks on the nodes that have the disks of a cluster map. */

@@ -42,6 +42,7 @@ import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.storagenode.BlockChecksums;
+import ninebark.storagenode.CachedShard;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Deadline;
@@ -257,6 +258,38 @@ class WireTest {
             new Class<?>[] {type},
             (_, method, arguments) ->
                 method.getName().equals(methodName) ? result : method.invoke(target, arguments)));
+  }
+
+  @Test
+  void a_download_takes_cached_shards_of_its_own_process_without_a_message_and_still_verifies_them()
+      throws Exception {
+    for (int number = 1; number <= 4; number++) {
+      node(number, 0);
+    }
+    var nodes = connectAll();
+    var store = stripes(nodes);
+    var bytes = TestCluster.random(600_000, 1);
+    var extents = put(store, bytes);
+    var sent = registry.get("ninebark.node.sent.bytes").counter();
+    var firstDisk = map.group(extents.getFirst().group()).orElseThrow().disks().getFirst();
+    var own = running.get(map.location(firstDisk).orElseThrow().node()).disks;
+    var disk = own.disk(firstDisk).orElseThrow();
+    var key = new ShardKey(extents.getFirst().group(), extents.getFirst().stripe(), 0);
+    // A checked read opens the container for reads from the page cache.
+    disk.read(key, 0, Arena.ofAuto().allocate(1));
+
+    nodes.readCachedFrom(own::disk);
+    assertThat(get(store, extents, bytes.length)).isEqualTo(bytes);
+    assertThat(sent.count()).isLessThan(bytes.length * 0.9);
+
+    CachedShard ones =
+        (_, into) -> {
+          into.fill((byte) 1);
+          return true;
+        };
+    var lying = returning(ShardDisk.class, disk, "cached", Optional.of(ones));
+    nodes.readCachedFrom(id -> Optional.of(lying).filter(_ -> id.equals(firstDisk)));
+    assertThat(get(store, extents, bytes.length)).isEqualTo(bytes);
   }
 
   @Test
