@@ -126,6 +126,12 @@ public interface ShardDisk extends AutoCloseable {
   }
 
   /**
+   * Starts to load a range of a shard into the page cache, for a download that will soon reach it.
+   * It is only a hint: the call does not wait for the drive and never fails.
+   */
+  default void readAhead(ShardKey key, ReadAhead range) {}
+
+  /**
    * Announces that these ranges and the labels of their shards are about to be read. A hard disk
    * then loads neighbouring ranges together, so that they share one seek. It is only a hint: the
    * call does not wait for the drive and never fails, and any disk may ignore it. Long ranges are

@@ -380,6 +380,11 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   }
 
   @Override
+  public void readAhead(ShardKey key, ReadAhead range) {
+    var _ = reader.startUnchecked(key, range.from(), MemorySegment.NULL, range, _ -> {});
+  }
+
+  @Override
   public void prefetch(List<ShardRange> ranges) {
     reader.prefetch(ranges, drive().deviceClass());
   }

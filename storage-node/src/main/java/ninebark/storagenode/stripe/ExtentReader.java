@@ -13,6 +13,7 @@ import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Interruptibly;
 import ninebark.storagenode.ReadAhead;
+import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.trace.Trace;
 
@@ -23,6 +24,10 @@ import ninebark.storagenode.trace.Trace;
  * <p>A single server prefetches one piece. A cluster requests the first pieces together, and that
  * window doubles whenever the caller has had to wait, so it grows until it covers the round trip to
  * the other machines. Further pieces take only the first half of the memory for downloads.
+ *
+ * <p>Once a download from a single server has had to wait for a disk, the disks of the following
+ * extents load their shards into the page cache. So they read while the earlier bytes are decrypted
+ * and sent, and a single download uses several drives at once.
  *
  * <p>Threads: one; other threads may close pieces.
  */
@@ -36,6 +41,15 @@ final class ExtentReader implements StripeReader {
   /** The shortest wait for a piece that widens the window. */
   private static final long LONG_WAIT_NANOS = 5_000_000;
 
+  /** The number of following extents that the disks load, with up to 4 MiB each. */
+  private static final int EXTENTS_AHEAD = 3;
+
+  /**
+   * The most downloads for which the disks do so. More downloads keep the drives busy anyway, and
+   * might displace each other's bytes from a small page cache.
+   */
+  static final int MAX_READING_AHEAD = 2;
+
   private final StripeStore store;
   private final DataCipher cipher;
   private final List<Extent> extents;
@@ -45,6 +59,14 @@ final class ExtentReader implements StripeReader {
   private final ArrayDeque<Prefetch> prefetched = new ArrayDeque<>();
   private int window;
   private boolean closed;
+
+  /** True while this reader holds one of the store's permits for reading ahead. */
+  private boolean isReadingAhead;
+
+  /** The last extent and the last shard that the disks were told to load. */
+  private int announcedIndex;
+
+  private Optional<ShardKey> announcedShard = Optional.empty();
 
   /** The current extent; its pieces are fetched one after the other. */
   private Optional<StripeRanges> stripe = Optional.empty();
@@ -66,6 +88,7 @@ final class ExtentReader implements StripeReader {
       extentIndex++;
     }
     offsetInExtent = (int) skip;
+    announcedIndex = extentIndex;
   }
 
   @Override
@@ -89,6 +112,12 @@ final class ExtentReader implements StripeReader {
       window = Math.min(2 * window, MAX_WINDOW);
     }
     store.traffic.addRead(current.length);
+    if (!current.fromMemory && !isReadingAhead && left > 0 && !store.disks.areRemote()) {
+      isReadingAhead = store.readAheadPermits.tryAcquire();
+    }
+    if (isReadingAhead) {
+      announce();
+    }
     if (!current.fromMemory) {
       // The disks can read the next piece while the current piece is in use.
       prefetch();
@@ -153,9 +182,18 @@ final class ExtentReader implements StripeReader {
       return ReadAhead.NONE;
     }
     int block = EncryptedLength.BLOCK_BYTES;
+    return new ReadAhead(
+        first.offset() + offsetInExtent / block * block,
+        endInStripe(extentIndex, offsetInExtent + left));
+  }
+
+  /** Returns the position in an extent's stripe at which so many bytes from its start end. */
+  private int endInStripe(int index, long bytes) {
+    var first = extents.get(index);
+    int block = EncryptedLength.BLOCK_BYTES;
     int end = first.offset();
-    long needed = offsetInExtent + left;
-    for (var extent : extents.subList(extentIndex, extents.size())) {
+    long needed = bytes;
+    for (var extent : extents.subList(index, extents.size())) {
       if (needed <= 0 || !extent.stripe().equals(first.stripe()) || extent.offset() != end) {
         break;
       }
@@ -166,7 +204,43 @@ final class ExtentReader implements StripeReader {
       }
       needed -= extent.length();
     }
-    return new ReadAhead(first.offset() + offsetInExtent / block * block, end);
+    return end;
+  }
+
+  /** Tells the disks of the following extents to load them, as far as they are needed whole. */
+  private void announce() {
+    long needed = offsetInExtent + left;
+    for (int index = extentIndex; index <= extentIndex + EXTENTS_AHEAD; index++) {
+      if (needed == 0 || needed < extents.get(index).length()) {
+        return;
+      }
+      if (index > announcedIndex) {
+        announcedIndex = index;
+        announce(extents.get(index), endInStripe(index, needed));
+      }
+      needed -= extents.get(index).length();
+    }
+  }
+
+  /** Each shard is announced only once, with all its needed bytes, so that it costs one seek. */
+  private void announce(Extent extent, int end) {
+    if (extent.location() instanceof Extent.Remote) {
+      return;
+    }
+    var range = new ReadAhead(extent.offset(), end);
+    var group = store.disks.find(extent.group());
+    for (var part : RangeFetch.shardRanges(extent)) {
+      var key = part.key();
+      if (!announcedShard.equals(Optional.of(key))) {
+        announcedShard = Optional.of(key);
+        var inShard = range.within(key.shard() * extent.shardBytes(), extent.shardBytes());
+        group
+            .map(found -> found.disks().get(key.shard()))
+            .filter(disk -> !store.disks.health.isAvoided(disk))
+            .flatMap(store.disks::disk)
+            .ifPresent(disk -> disk.readAhead(key, inShard));
+      }
+    }
   }
 
   private int nextLength() {
@@ -229,6 +303,9 @@ final class ExtentReader implements StripeReader {
       return;
     }
     closed = true;
+    if (isReadingAhead) {
+      store.readAheadPermits.release();
+    }
     prefetched.forEach(ExtentReader::releaseLater);
     prefetched.clear();
     store.users.release();

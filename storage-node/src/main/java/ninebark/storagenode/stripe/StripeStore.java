@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -113,6 +114,9 @@ public final class StripeStore implements Stripes, AutoCloseable {
   final BufferPool pieceBuffers;
 
   final DataCipher cipher;
+
+  /** Permits for the downloads whose disks read ahead. */
+  final Semaphore readAheadPermits = new Semaphore(ExtentReader.MAX_READING_AHEAD);
 
   /** For compressed bytes, which are decompressed from there. */
   private final BufferPool compressedPieceBuffers;

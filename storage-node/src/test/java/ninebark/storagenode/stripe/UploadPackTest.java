@@ -18,6 +18,7 @@ import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,9 +30,11 @@ import ninebark.erasure.checksum.Crc;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Compression;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.ShardRange;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.StripeWriter;
@@ -115,6 +118,46 @@ class UploadPackTest {
       assertReadable(extents, bytes, 0, bytes.length);
       return extents;
     }
+  }
+
+  @Test
+  void a_download_that_waits_for_a_disk_announces_each_later_shard_once_before_it_reads_it()
+      throws IOException {
+    var extents = put(RANDOM.length);
+    var announced = new ConcurrentHashMap<ShardKey, ReadAhead>();
+    var unannounced = ConcurrentHashMap.<ShardKey>newKeySet();
+    cluster.wrapper =
+        disk ->
+            new TroubleTest.Intercepted(disk) {
+              @Override
+              public void readAhead(ShardKey key, ReadAhead range) {
+                assertThat(announced.put(key, range)).isNull();
+                disk.readAhead(key, range);
+              }
+
+              @Override
+              public void read(ShardKey key, int offset, MemorySegment into) throws IOException {
+                if (!announced.containsKey(key)) {
+                  unannounced.add(key);
+                }
+                super.read(key, offset, into);
+              }
+            };
+    var first = RangeFetch.shardRanges(extents.getFirst()).stream().map(ShardRange::key).toList();
+    long storedBytes = extents.stream().skip(1).mapToLong(Extent::storedLength).sum();
+
+    // Each download must return its permit.
+    for (int count = 0; count <= ExtentReader.MAX_READING_AHEAD; count++) {
+      announced.clear();
+      assertReadable(extents, RANDOM, 0, RANDOM.length);
+      assertThat(unannounced).isSubsetOf(first);
+      assertThat(announced.values().stream().mapToLong(range -> range.to() - range.from()).sum())
+          .isEqualTo(storedBytes);
+    }
+
+    announced.clear();
+    assertReadable(extents, RANDOM, MIB / 2, MIB + MIB / 2);
+    assertThat(announced).as("a range loads no extent that it needs only partly").isEmpty();
   }
 
   private void assertReadable(List<Extent> extents, byte[] bytes, int from, int to)
