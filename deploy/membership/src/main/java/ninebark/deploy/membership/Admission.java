@@ -18,7 +18,6 @@ import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.trust.Credential;
 import ninebark.storagenode.trust.MemberKeys;
 import ninebark.storagenode.trust.PeerLimits;
-import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -179,9 +178,10 @@ public record Admission(StoreKeys keys, Optional<Gateway> gateway) {
     requireReachable(inviter, added);
     var removed = new Machines(granted.replaced().stream().map(Machine::removed).toList());
     // The preview of one machine in a crowd would be wrong, and would keep the next ones waiting.
+    // The background leader reviews the disks of machines that only store again anyway.
     boolean needsNoReview =
         granted.invitation().isEmpty()
-            && added.has(ProcessRole.STORAGE)
+            && !added.holdsKeys()
             && granted.replaced().isEmpty()
             && running.cluster.filter(Cluster::isGrowing).isPresent();
     var result =
