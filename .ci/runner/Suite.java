@@ -109,10 +109,12 @@ enum Suite {
     static List<TestClass> findAll(Path root) throws IOException {
       var found = new ArrayList<TestClass>();
       var deploy = root.resolve("deploy");
-try (var modules = Stream.concat(Files.list(root), Files.isDirectory(deploy) ? Files.list(deploy) : Stream.empty())) {
+      try (var modules =
+          Stream.concat(
+              Files.list(root), Files.isDirectory(deploy) ? Files.list(deploy) : Stream.empty())) {
         for (var module : modules.sorted().toList()) {
           var sources = module.resolve("src/test/java");
-          if (!Files.isDirectory(sources) ) {
+          if (!Files.isDirectory(sources)) {
             continue;
           }
           try (var files = Files.walk(sources)) {

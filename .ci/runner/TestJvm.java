@@ -78,7 +78,10 @@ final class TestJvm implements AutoCloseable {
     command.addAll(List.of("-cp", String.join(File.pathSeparator, classPath)));
     command.addAll(List.of(ClassRunner.class.getName(), outcomeFile.toString()));
     process =
-        new ProcessBuilder(command).directory(root.resolve(kind.folder()).toFile()).redirectErrorStream(true).start();
+        new ProcessBuilder(command)
+            .directory(root.resolve(kind.folder()).toFile())
+            .redirectErrorStream(true)
+            .start();
     var reader = Thread.ofPlatform().daemon().start(this::copyOutput);
     Thread.ofVirtual().start(() -> signalEnd(reader));
   }
