@@ -14,6 +14,8 @@
 
   <properties>
     <ninebark.test-folder>${project.basedir}/..</ninebark.test-folder>
+    <!-- The tests of this module compare it with commands and real stores, so they lie in deploy/src/test. -->
+    <failIfNoTests>false</failIfNoTests>
   </properties>
 
   <dependencies>

@@ -29,7 +29,7 @@ class MinioVariablesTest {
 
   @Test
   void the_user_page_has_the_table_of_all_variables() throws Exception {
-    Files.writeString(Path.of("target/minio-variables.md"), MinioVariables.table());
+    Files.writeString(Path.of("setup/target/minio-variables.md"), MinioVariables.table());
     assertThat(Files.readString(Path.of("docs/start/MINIO.md"))).contains(MinioVariables.table());
   }
 
