@@ -26,7 +26,11 @@ public enum DiskFault {
     this.description = description;
   }
 
-  /** Returns true for the states of a disk between its release and its new drive. */
+  /**
+   * Returns true for the states of a disk between its release and its new drive. Their descriptions
+   * must never be reworded, because the status of released servers names them in no other way, and
+   * {@code disk replace} follows them there.
+   */
   public boolean isOfReplacement() {
     return this == CLOSING || this == REPLACED || this == OCCUPIED;
   }

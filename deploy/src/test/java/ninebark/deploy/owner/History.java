@@ -53,7 +53,7 @@ final class History {
     for (var step : script.steps()) {
       var computer = Script.pick(random, rack.computers);
       var act = possible(step.act(), computer, status);
-      Journal.note("plays %s at %s".formatted(new Script.Step(act, step.mishap()), computer));
+      Journal.note("performs %s at %s".formatted(new Script.Step(act, step.mishap()), computer));
       begin(act, computer);
       suffer(step.mishap());
       settle();
