@@ -472,8 +472,9 @@ public enum FindingText {
   ONLY_ON_GATEWAYS(
       Level.OK,
       Category.NONE,
-      "{2 further findings} may name buckets or keys, which a machine that only stores does not learn",
+      "this machine only stores, so it is not shown {2 further findings}, up to the level {WARNING}",
       "run 'ninebark status' on a gateway to see everything",
+      PUBLIC,
       PUBLIC),
   DISKS_WAIT(
       Level.WARNING,

@@ -264,11 +264,13 @@ public record StatusView(
   public StatusView forMember(boolean holdsKeys) {
     var shown = new ArrayList<>(findings);
     shown.removeIf(one -> !holdsKeys && !one.isAboutHardware());
-    int hiddenCount = findings.size() - shown.size();
+    var hidden = findings.stream().filter(one -> !holdsKeys && !one.isAboutHardware()).toList();
     shown.replaceAll(one -> holdsKeys ? one : one.withoutPrivateDetails());
     shown.subList(Math.min(shown.size(), MAX_RELAYED_ROWS), shown.size()).clear();
-    if (hiddenCount > 0) {
-      shown.add(FindingText.ONLY_ON_GATEWAYS.with(Amounts.count(hiddenCount, "further finding")));
+    if (!hidden.isEmpty()) {
+      var count = Amounts.count(hidden.size(), "further finding");
+      var worst = FindingText.label(Finding.worst(hidden));
+      shown.add(FindingText.ONLY_ON_GATEWAYS.with(count, worst));
     }
     return new StatusView(
         at,
