@@ -150,17 +150,7 @@ final class StoreWorkers {
                 config.lifecycle().dayLength(),
                 config.garbageCollection().abandonedUploadAge(),
                 clock));
-    reencodings =
-        resources.add(
-            new ReencodingWorker(
-                core.index(),
-                stripes,
-                core.map(),
-                transitions,
-                compactor::request,
-                clock,
-                config.lifecycle(),
-                meters));
+    reencodings = resources.add(reencodings());
     accesses =
         resources.add(new AccessRecorder(core.index(), config.lifecycle().day(), clock, meters));
   }
@@ -398,6 +388,18 @@ final class StoreWorkers {
     return core.map().get().disks().stream()
         .map(place -> core.disks().status(place.disk()))
         .toList();
+  }
+
+  private ReencodingWorker reencodings() {
+    return new ReencodingWorker(
+        core.index(),
+        stripes,
+        core.map(),
+        transitions,
+        compactor::request,
+        clock,
+        config.lifecycle(),
+        meters);
   }
 
   private TransitionWorker transitions() {
