@@ -3,8 +3,10 @@ package ninebark.deploy.copies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,7 +32,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.iam.IamClient;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
 import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
@@ -99,6 +106,7 @@ class MigrateCommandTest {
   /** Runs the command and returns what it prints, after the exit code. */
   private String migrate(String... arguments) {
     var environment = new HashMap<>(TestStore.KEYS);
+    environment.put("AWS_SHARED_CREDENTIALS_FILE", folder.resolve("profiles").toString());
     environment.put("AWS_ACCESS_KEY_ID", StoreProcess.ACCESS_KEY);
     environment.put("AWS_SECRET_ACCESS_KEY", StoreProcess.SECRET_KEY);
     var all = new ArrayList<>(Arrays.asList(arguments));
@@ -341,6 +349,67 @@ class MigrateCommandTest {
         .contains("not copied: tags of bucket site", "aws s3api delete-bucket-tagging");
     assertThat(after.getBucketTagging(r -> r.bucket("site")).tagSet())
         .isEqualTo(tagging("2").tagSet());
+  }
+
+  @Test
+  void a_public_policy_that_is_refused_for_another_reason_leaves_the_bucket_blocked()
+      throws IOException {
+    var locksOut =
+        """
+        {"Version": "2012-10-17", "Statement": [
+         {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::site/*"},
+         {"Effect": "Deny", "Principal": "*", "Action": "s3:PutBucketPolicy", "Resource": "arn:aws:s3:::site"}]}
+        """;
+    before.createBucket(r -> r.bucket("site"));
+    before.deletePublicAccessBlock(r -> r.bucket("site"));
+    before.putBucketPolicy(
+        r -> r.bucket("site").policy(locksOut).confirmRemoveSelfBucketAccess(true));
+
+    // The first user may not set policies, and the second may not lock itself out.
+    for (var actions : List.of("\"NotAction\": \"s3:PutBucketPolicy\"", "\"Action\": \"*\"")) {
+      writeProfileOfUserWhoMay(actions);
+      assertThat(migrate("--public", "--profile", "user"))
+          .contains("not copied: policy of bucket site")
+          .doesNotContain("--public");
+      var block =
+          after.getPublicAccessBlock(r -> r.bucket("site")).publicAccessBlockConfiguration();
+      assertThat(
+              List.of(
+                  block.blockPublicAcls(),
+                  block.ignorePublicAcls(),
+                  block.blockPublicPolicy(),
+                  block.restrictPublicBuckets()))
+          .as(actions)
+          .containsOnly(true);
+    }
+  }
+
+  private void writeProfileOfUserWhoMay(String actions) throws IOException {
+    var root = AwsBasicCredentials.create(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY);
+    try (var iam =
+        IamClient.builder()
+            .endpointOverride(newStore.endpoint())
+            .region(Region.AWS_GLOBAL)
+            .httpClientBuilder(UrlConnectionHttpClient.builder())
+            .credentialsProvider(StaticCredentialsProvider.create(root))
+            .build()) {
+      var name = "user-" + iam.listUsers().users().size();
+      var rights =
+          """
+          {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", %s, "Resource": "*"},
+           {"Effect": "Allow", "Action": "ninebark:ImportVersions", "Resource": "*"}]}
+          """
+              .formatted(actions);
+      iam.createUser(r -> r.userName(name));
+      iam.putUserPolicy(r -> r.userName(name).policyName("rights").policyDocument(rights));
+      var key = iam.createAccessKey(r -> r.userName(name)).accessKey();
+      Files.write(
+          folder.resolve("profiles"),
+          List.of(
+              "[user]",
+              "aws_access_key_id = " + key.accessKeyId(),
+              "aws_secret_access_key = " + key.secretAccessKey()));
+    }
   }
 
   private static Tagging tagging(String value) {

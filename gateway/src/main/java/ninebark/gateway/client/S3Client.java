@@ -56,6 +56,7 @@ public final class S3Client implements AutoCloseable {
   private static final Pattern CODE = Pattern.compile("<Code>([^<]+)|\"Code\":\"([^\"]+)");
 
   private static final Pattern REQUESTED_CLASS = Pattern.compile("<StorageClassRequested>([^<]+)");
+  private static final Pattern BLOCKED_BY = Pattern.compile("<BlockedBy>([^<]+)");
 
   private static final Pattern MESSAGE = Pattern.compile("<Message>([^<]+)|\"Message\":\"([^\"]+)");
 
@@ -104,6 +105,7 @@ public final class S3Client implements AutoCloseable {
     private final String code;
     private final String reason;
     private final String requestedClass;
+    private final String blockedBy;
 
     private RequestRefusedException(
         S3Client client,
@@ -111,13 +113,15 @@ public final class S3Client implements AutoCloseable {
         String message,
         String code,
         String reason,
-        String requestedClass) {
+        String requestedClass,
+        String blockedBy) {
       super(message);
       this.client = client;
       this.status = status;
       this.code = code;
       this.reason = reason;
       this.requestedClass = requestedClass;
+      this.blockedBy = blockedBy;
     }
 
     /** Returns true if this client sent the request. */
@@ -137,6 +141,11 @@ public final class S3Client implements AutoCloseable {
     /** Returns the storage class that the store lacks; empty after other errors. */
     public String requestedClass() {
       return requestedClass;
+    }
+
+    /** Returns the setting of a public access block that refused; empty after other errors. */
+    public String blockedBy() {
+      return blockedBy;
     }
 
     /** Returns the store's words. */
@@ -394,7 +403,8 @@ public final class S3Client implements AutoCloseable {
                 message.map(text -> ": " + text).orElse("")),
         code.orElse(""),
         message.or(() -> code).orElse("status " + status),
-        field(REQUESTED_CLASS, document, 100).map(S3Client::unescaped).orElse(""));
+        field(REQUESTED_CLASS, document, 100).map(S3Client::unescaped).orElse(""),
+        field(BLOCKED_BY, document, 100).orElse(""));
   }
 
   @Override

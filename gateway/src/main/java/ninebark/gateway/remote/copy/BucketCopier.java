@@ -12,9 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.client.S3Client;
-import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.document.PublicAccessBlock;
@@ -32,9 +30,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
     /** It is not copied. */
     OMIT,
     /** It is copied, and the bucket becomes public. */
-    PUBLISH,
-    /** It is copied, and has no effect until the public access block is copied too. */
-    RESTRICT
+    PUBLISH
   }
 
   /** Statuses of stores that have no such setting, or do not know it. */
@@ -266,18 +262,24 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
       put(place, document);
       return Optional.empty();
     } catch (S3Client.RequestRefusedException refused) {
-      if (publicPolicies != PublicPolicies.OMIT && isBlocked(place, refused, document)) {
-        var block =
-            publicPolicies == PublicPolicies.PUBLISH
-                ? PublicAccessBlock.NONE
-                : new PublicAccessBlock(true, true, false, true);
-        var target = BucketSetting.PUBLIC_ACCESS_BLOCK.target(place.bucket(), true);
-        var _ =
-            to.send("PUT", target, Headers.EMPTY, block.text().getBytes(StandardCharsets.UTF_8));
-        return new BucketCopier(from, to, PublicPolicies.OMIT).write(place, document);
+      if (publicPolicies == PublicPolicies.PUBLISH && isBlocked(refused)) {
+        return publish(place, document);
       }
       return Optional.of(place.omission(refused.reason(), remedy(place, refused, document)));
     }
+  }
+
+  /** Lifts the public access block for a policy, and puts it back if that is still refused. */
+  private Optional<Omission> publish(Place place, String policy)
+      throws IOException, InterruptedException {
+    var block = new Place(place.bucket(), BucketSetting.PUBLIC_ACCESS_BLOCK);
+    var former = read(to, block.bucket(), block.setting());
+    put(block, PublicAccessBlock.NONE.text());
+    var omission = new BucketCopier(from, to, PublicPolicies.OMIT).write(place, policy);
+    if (omission.isPresent()) {
+      put(block, former);
+    }
+    return omission;
   }
 
   private void put(Place place, String document) throws IOException, InterruptedException {
@@ -338,24 +340,14 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
           PUBLIC_ACCESS_BLOCK,
           WEBSITE,
           LIFECYCLE ->
-          isBlocked(place, refused, document)
+          isBlocked(refused)
               ? "if everyone may read it: " + again(from) + " --public"
               : "set one that this store accepts, with aws s3api";
     };
   }
 
-  /**
-   * Returns true if the new store has refused a public policy, as the block of a new bucket does.
-   */
-  private static boolean isBlocked(
-      Place place, S3Client.RequestRefusedException refused, String document) {
-    if (place.setting() != BucketSetting.POLICY || refused.status() != 403) {
-      return false;
-    }
-    try {
-      return Policy.KIND.parser().apply(document).isPublic();
-    } catch (S3Exception _) {
-      return false;
-    }
+  /** Returns true if a public access block has refused a policy, as that of a new bucket does. */
+  private static boolean isBlocked(S3Client.RequestRefusedException refused) {
+    return refused.blockedBy().equals("BlockPublicPolicy");
   }
 }

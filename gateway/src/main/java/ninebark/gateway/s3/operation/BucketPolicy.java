@@ -28,9 +28,11 @@ record BucketPolicy(Backend backend) {
       backend.requireLevel(DefaultStorageClass.LEVEL, "the actions for a default storage class");
     }
     if (policy.isPublic() && backend.documents().publicAccessBlock(bucket).blockPublicPolicy()) {
-      throw S3Error.ACCESS_DENIED.because(
-          "The policy would make the bucket public, which its public access block forbids"
-              + " (BlockPublicPolicy).");
+      throw S3Error.ACCESS_DENIED
+          .because(
+              "The policy would make the bucket public, which its public access block forbids"
+                  + " (BlockPublicPolicy).")
+          .with("BlockedBy", "BlockPublicPolicy");
     }
     var stored = PrincipalText.replace(text, backend.principals()::stored);
     if (!request.headers().first(CONFIRMATION).map("true"::equalsIgnoreCase).orElse(false)
