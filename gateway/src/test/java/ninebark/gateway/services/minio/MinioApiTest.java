@@ -417,6 +417,27 @@ class MinioApiTest {
   }
 
   @Test
+  void a_limited_key_neither_creates_a_wider_one_nor_lifts_its_own_limit() {
+    addUser("peggy", "consoleAdmin");
+    addKey("peggy", "peggy-read", ", \"policy\": " + READ);
+    var wider = "{%s\"accessKey\": \"peggy-all\", \"secretKey\": \"" + SECRET + "\"}";
+    for (var owner : List.of("", "\"targetUser\": \"peggy\", ")) {
+      var document = wider.formatted(owner);
+      assertThat(sendSecretAs("peggy-read", "PUT", "add-service-account", document).status())
+          .isEqualTo(403);
+    }
+    var update = "update-service-account?accessKey=peggy-read";
+    for (var policy : List.of(PHOTOS, "{}")) {
+      var document = "{\"newPolicy\": " + policy + "}";
+      assertThat(sendSecretAs("peggy-read", "POST", update, document).status()).isEqualTo(403);
+    }
+    assertThat(List.of(put("peggy-read"), put("peggy-all"))).containsOnly(403);
+
+    accept(sendSecretAs("peggy", "PUT", "add-service-account", wider.formatted("")));
+    assertThat(put("peggy-all")).isEqualTo(200);
+  }
+
+  @Test
   void only_the_root_user_creates_the_first_of_its_further_keys() {
     root.delete(ADMIN + "remove-user?accessKey=" + MinioUsers.ROOT_KEYS);
     addUserWithStatements(
