@@ -149,7 +149,12 @@ final class RequestPipeline implements HttpService {
     this.clock = clock;
     this.rates = new RateLimiter(identities::rates, System::nanoTime);
     this.recorder = recorder;
-    this.responses = new Responses(authorizer, recorder.runningReads(), new LongResponses());
+    this.responses =
+        new Responses(
+            authorizer,
+            recorder.runningReads(),
+            new LongResponses(),
+            new DownloadQueue(handlers.backend().stripes()::isCongested));
     this.anonymous = new AnonymousRequests(handlers, authorizer, rates, memory, responses);
     this.slashes = new LeadingSlashes(handlers.backend());
     this.smallUploads = new SmallUploads(authorizer);

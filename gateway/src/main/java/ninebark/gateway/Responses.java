@@ -30,7 +30,10 @@ import ninebark.storagenode.Extent;
 
 /** Sends responses and errors in the form that S3's clients expect. Threads: safe. */
 record Responses(
-    RequestAuthorizer authorizer, RunningReads runningReads, LongResponses longResponses) {
+    RequestAuthorizer authorizer,
+    RunningReads runningReads,
+    LongResponses longResponses,
+    DownloadQueue downloads) {
   private static final int RETRY_AFTER_SECONDS = 1;
 
   /** The operations with which clients find out the region of a bucket. */
@@ -103,10 +106,14 @@ record Responses(
     accessRecord.responseLength = streamed.length();
     // The first piece is read before the response head is sent: a read failure can still become an
     // error response.
+    var place = downloads.enter(accessRecord.principal.client(), exchange::hasClientLeft);
     var stream =
         new ResponseStream(
             exchange,
-            () -> head(accessRecord, response.status(), response.headers()),
+            () -> {
+              place.leave();
+              return head(accessRecord, response.status(), response.headers());
+            },
             streamed.length(),
             streamed.content());
     try {
@@ -125,6 +132,8 @@ record Responses(
         throw S3Error.NO_SUCH_KEY.exception();
       }
       throw failure;
+    } finally {
+      place.leave();
     }
   }
 

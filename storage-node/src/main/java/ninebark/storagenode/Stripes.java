@@ -13,6 +13,11 @@ import ninebark.erasure.Scheme;
  * <p>Threads: safe for any number; calls block (made for virtual threads).
  */
 public interface Stripes {
+  /** Returns true if most requests to the drives have been slow for some seconds. */
+  default boolean isCongested() {
+    return false;
+  }
+
   /**
    * Returns true if the disks are overloaded, and earlier uploads of the current client have long
    * waited to begin. A further upload should then be refused, because a longer queue would only

@@ -83,7 +83,8 @@ public final class Exchange {
     return budget;
   }
 
-  private boolean hasClientLeft() {
+  /** Returns true if nobody would receive the response. Threads: any. */
+  public boolean hasClientLeft() {
     if (connection.isOpen()) {
       return false;
     }

@@ -309,8 +309,13 @@ public final class StripeStore implements Stripes, AutoCloseable {
   }
 
   @Override
+  public boolean isCongested() {
+    return disks.health.isCongested();
+  }
+
+  @Override
   public boolean isOverloaded() {
-    return disks.health.isCongested()
+    return isCongested()
         && smallStripeBuffers.longestWait(ClientId.current()).compareTo(MAX_QUEUE_TIME) > 0;
   }
 
@@ -468,6 +473,11 @@ public final class StripeStore implements Stripes, AutoCloseable {
 
   /** The stripes of a store, encrypted with other keys. */
   private record OtherKeys(StripeStore store, DataCipher keys) implements Stripes {
+    @Override
+    public boolean isCongested() {
+      return store.isCongested();
+    }
+
     @Override
     public boolean isOverloaded() {
       return store.isOverloaded();
