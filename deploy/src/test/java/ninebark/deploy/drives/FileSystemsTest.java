@@ -7,9 +7,11 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import ninebark.deploy.fixture.Bodies;
@@ -92,6 +94,37 @@ class FileSystemsTest {
 
     TestStore.start(folder.resolve("data"), disks).close();
     assertThat(foldersWith("has no hard links")).containsExactly(first, second);
+  }
+
+  /** A remount makes the kernel forget all unused names, as a shortage of memory does. */
+  @Test
+  void disks_stay_online_although_the_file_system_gives_unused_files_new_inode_numbers()
+      throws Exception {
+    var mounted = mount(MERGERFS);
+    var unused = Files.createFile(mounted.resolve("unused"));
+    try (var store = TestStore.start(mounted.resolve("data"), TestStore.FEW_DISKS)) {
+      var watched = new ArrayList<Path>();
+      for (var az = 1; az <= 4; az++) {
+        var disk = mounted.resolve("data/disks/az-" + az + "/disk-0");
+        watched.addAll(List.of(disk.resolve("identity"), disk.resolve("containers")));
+      }
+      var before = inodes(watched);
+      var ofUnused = inodes(List.of(unused));
+
+      Program.run(shell("mount -i -o remount mounted"), Duration.ofMinutes(3));
+
+      assertThat(inodes(List.of(unused))).isNotEqualTo(ofUnused);
+      assertThat(inodes(watched)).as("by which a disk is recognized").isEqualTo(before);
+      assertThat(store.pages().json("/status").findValuesAsString("outageCount")).containsOnly("0");
+    }
+  }
+
+  private static List<Object> inodes(List<Path> files) throws IOException {
+    var numbers = new ArrayList<>();
+    for (var file : files) {
+      numbers.add(Files.getAttribute(file, "unix:ino"));
+    }
+    return numbers;
   }
 
   private List<Object> foldersWith(String warning) {

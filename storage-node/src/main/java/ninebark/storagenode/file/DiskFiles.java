@@ -33,6 +33,15 @@ public interface DiskFiles {
    */
   Object inode(String name) throws IOException;
 
+  /**
+   * Returns the identity like {@link #inode}, and keeps it the same while the disk is {@linkplain
+   * #lock locked}. Some file systems, such as mergerfs and FAT, give a file a new number whenever
+   * the kernel has dropped it from its cache.
+   */
+  default Object lastingInode(String name) throws IOException {
+    return inode(name);
+  }
+
   /** Fails if the file system is read-only or denies write access. */
   void checkWritable() throws IOException;
 

@@ -12,7 +12,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,6 +41,9 @@ public final class RealDiskFiles implements DiskFiles {
   private final Reserve reserve;
   private final OpenFiles files = new OpenFiles(MAX_IDLE_OPEN_FILES);
   private final Set<DiskFile> unfinished = ConcurrentHashMap.newKeySet();
+
+  /** The files that are open only for {@link #lastingInode}, by their names. */
+  private final Map<String, Closeable> held = new ConcurrentHashMap<>();
 
   /**
    * Cached, because finding the file store reads the table of all mounts; querying its free space
@@ -107,6 +112,16 @@ public final class RealDiskFiles implements DiskFiles {
   }
 
   @Override
+  public Object lastingInode(String name) throws IOException {
+    // The kernel keeps an open file in its cache.
+    var replaced = held.put(name, FileChannel.open(root.resolve(name), StandardOpenOption.READ));
+    if (replaced != null) {
+      replaced.close();
+    }
+    return inode(name);
+  }
+
+  @Override
   public void checkWritable() throws IOException {
     root.getFileSystem().provider().checkAccess(root, AccessMode.WRITE);
   }
@@ -152,7 +167,8 @@ public final class RealDiskFiles implements DiskFiles {
         var pin = PinnedFolder.pin(root);
         pinned = pin.path();
         return () -> {
-          closeUnfinished();
+          closeAll(unfinished);
+          closeAll(held.values());
           pin.close();
           channel.close();
         };
@@ -186,8 +202,8 @@ public final class RealDiskFiles implements DiskFiles {
     return isLockedReadOnly;
   }
 
-  private void closeUnfinished() {
-    for (var file : unfinished) {
+  private void closeAll(Collection<? extends Closeable> open) {
+    for (var file : open) {
       try {
         file.close();
       } catch (IOException failure) {

@@ -77,8 +77,8 @@ final class DeviceMonitor {
     this.errors = errors;
     this.spinUpTime = spinUpTime;
     this.nanos = nanos;
-    identity = files.inode(IdentityFormat.FILE);
-    containers = files.inode(ContainerFormat.FOLDER);
+    identity = files.lastingInode(IdentityFormat.FILE);
+    containers = files.lastingInode(ContainerFormat.FOLDER);
     lastWriteEnd = nanos.getAsLong();
   }
 
@@ -159,7 +159,7 @@ final class DeviceMonitor {
 
   /** Notes that the store itself has replaced the file with the identity. */
   void noteNewIdentity() throws IOException {
-    identity = files.inode(IdentityFormat.FILE);
+    identity = files.lastingInode(IdentityFormat.FILE);
   }
 
   /**
