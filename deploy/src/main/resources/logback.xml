@@ -5,8 +5,8 @@
   <!-- Logs go to standard error; standard output belongs to what a person asked for. -->
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
-    <encoder>
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX, UTC} %-5level %logger{0} [%X{requestId:--}] %replace(%msg){'[\r\n\x1b]', ' '}%n%rEx{8}</pattern>
+    <encoder class="ninebark.deploy.process.TextLines">
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX, UTC} %-5level %logger{0} [%X{requestId:--}] %replace(%msg){'[\r\n]', ' '}%n%rEx{8}</pattern>
     </encoder>
   </appender>
   <appender name="QUEUE" class="ninebark.deploy.process.LogQueue">
