@@ -16,6 +16,7 @@ import ninebark.deploy.fixture.StoreProcess;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -93,6 +94,28 @@ class ReadOnlyDriveIT {
     }
   }
 
+  @Test
+  @Tag("soak")
+  void a_server_whose_drives_are_all_read_only_says_so_and_serves_reads_below_overlays()
+      throws Exception {
+    try (var store = start()) {
+      put(store, 4);
+      store.kill();
+    }
+    run("for d in d1 d2 d3 d4; do mount -o remount,ro $d; done");
+    try (var store = StoreProcess.launch(data(), options())) {
+      Waiting.await(() -> store.log().contains("For drives that stay read-only"));
+    }
+    // As RECOVERY.md says.
+    run(
+        "mount --mkdir -t tmpfs -o size=8g writes w && for d in d1 d2 d3 d4; do"
+            + " mkdir -p w/$d/upper w/$d/work && mount -t overlay overlay"
+            + " -o lowerdir=$d,upperdir=w/$d/upper,workdir=w/$d/work $d; done");
+    try (var store = start()) {
+      assertReadableWithoutTwoOtherDrives(store, objectCount);
+    }
+  }
+
   private void assertReadableWithoutTwoOtherDrives(StoreProcess store, int count) throws Exception {
     run("mount -t tmpfs hidden d2 && mount -t tmpfs hidden d3");
     Waiting.await(() -> count(store, "offline") == 2);
@@ -159,6 +182,10 @@ class ReadOnlyDriveIT {
   }
 
   private StoreProcess start() throws IOException {
+    return StoreProcess.start(data(), options());
+  }
+
+  private StoreProcess.Options options() throws IOException {
     var drives = IntStream.rangeClosed(1, 4).mapToObj(number -> folder.resolve("d" + number));
     var config =
         Files.writeString(
@@ -168,8 +195,7 @@ class ReadOnlyDriveIT {
     // The host speaks German, because the server recognizes errors by the messages of the system.
     var host = new ArrayList<>(Mounts.entering(machine.pid()));
     host.addAll(List.of("env", "LC_ALL=C.UTF-8", "LANGUAGE=de"));
-    return StoreProcess.start(
-        data(), StoreProcess.Options.PLAIN.within(host).with("--config", config.toString()));
+    return StoreProcess.Options.PLAIN.within(host).with("--config", config.toString());
   }
 
   private void run(String script) {

@@ -20,7 +20,8 @@ public final class MissingDrivesException extends IOException {
         "the server waits for the drives of "
             + drives
             + ", because it needs more than half of the drives with which it ran last, and these"
-            + " are missing or fail. Mount them, and name all of them. If they are lost for good, stop the server and run"
+            + " are missing, read-only or failing. Mount them for writing, and name all of them. For drives that stay read-only, see"
+            + " deploy/docs/operations/RECOVERY.md. If they are lost for good, stop the server and run"
             + " 'ninebark recover index' (in a cluster with --from-replica), which first says what may be lost");
     this.drives = drives;
   }
