@@ -63,6 +63,7 @@ final class Faults {
     }
     killLeader();
     pauseLeader();
+    suspendLeader();
     // A machine with all roles loses its gateway's connections too.
     var reads = cluster.members("machine-").isEmpty() ? Reads.AVAILABLE : Reads.AVAILABLE_ELSEWHERE;
     partition("partition-leader", cluster::leader, reads);
@@ -70,6 +71,8 @@ final class Faults {
     partition("partition-node", () -> any(ProcessRole.STORAGE), reads);
     partition("partition-node-one-way", () -> any(ProcessRole.STORAGE), reads, "--one-way");
     partition("partition-gateway", () -> any(ProcessRole.GATEWAY), Reads.AVAILABLE_ELSEWHERE);
+    add("cut-one-link", this::cutOneLink, () -> cluster.run("heal"));
+    loseLargePackets();
     slowDisks();
     fill();
     wipe();
@@ -119,6 +122,58 @@ final class Faults {
           cluster.signal(paused.getLast(), "STOP");
         },
         () -> cluster.signal(paused.removeLast(), "CONT"));
+  }
+
+  /** Suspends the leader, which then resumes without knowing that any time has passed. */
+  private void suspendLeader() {
+    var suspended = new ArrayList<AutoCloseable>();
+    add(
+        "suspend-leader",
+        () -> suspended.add(cluster.suspend(cluster.leader())),
+        () -> suspended.removeLast().close());
+  }
+
+  /** Separates the leader from one other replica, while both still reach the third. */
+  private void cutOneLink() throws Exception {
+    var leader = cluster.leader();
+    var followers = new ArrayList<>(cluster.members(ProcessRole.INDEX));
+    followers.remove(leader);
+    cluster.run("partition", leader, "--from", followers.get(random.nextInt(followers.size())));
+  }
+
+  /** Gives the leader's port of the switch a smaller MTU, until the status has named the leader. */
+  private void loseLargePackets() {
+    var victim = new ArrayList<String>();
+    Act inject =
+        () -> {
+          victim.add(cluster.leader());
+          cluster.limitPackets(victim.getLast(), 1400);
+        };
+    Act heal =
+        () -> {
+          try {
+            awaitWarningAbout(victim.getLast());
+          } finally {
+            cluster.limitPackets(victim.removeLast(), 1500);
+          }
+        };
+    var name = "lose-large-packets";
+    all.put(name, new Fault(name, inject, heal, Reads.AVAILABLE_ELSEWHERE));
+  }
+
+  private void awaitWarningAbout(String member) throws Exception {
+    var gateways = new ArrayList<>(cluster.members(ProcessRole.GATEWAY));
+    gateways.remove(member);
+    var pages = cluster.pages(gateways.getFirst(), TIMEOUT);
+    Await.await(
+        TIMEOUT,
+        () ->
+            pages
+                .json("/status")
+                .path("findings")
+                .valueStream()
+                .filter(finding -> !finding.path("level").asString().equalsIgnoreCase("ok"))
+                .anyMatch(finding -> finding.path("what").asString().contains(member)));
   }
 
   /** Chooses the affected member at the time of the injection. */

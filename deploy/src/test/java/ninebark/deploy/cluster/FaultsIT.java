@@ -89,7 +89,26 @@ class FaultsIT {
     injectFaults(Layout.SEPARATE_ROLES, folder);
   }
 
+  @Test
+  @Tag("soak")
+  void a_leader_that_resumes_from_a_suspension_serves_nothing_outdated(
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder) throws Exception {
+    injectFaults(Layout.EQUAL_MACHINES, "suspend-leader", folder);
+  }
+
+  @Test
+  @Tag("soak")
+  void a_cluster_goes_on_if_only_one_link_fails_or_only_large_packets_are_lost(
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder) throws Exception {
+    injectFaults(Layout.EQUAL_MACHINES, "cut-one-link|lose-large-packets", folder);
+  }
+
   private void injectFaults(Layout layout, Path folder) throws Exception {
+    var only = System.getProperty("ninebark.fault", Soak.choose(layout.onlyFault, ".*"));
+    injectFaults(layout, only, folder);
+  }
+
+  private void injectFaults(Layout layout, String only, Path folder) throws Exception {
     ClientTools.require("networks", canMakeNetworks());
     System.out.printf(
         "the logs are in %s; replay with -Dninebark.seed=%d and -Dninebark.fault=NAME%n",
@@ -97,8 +116,10 @@ class FaultsIT {
     try (var started =
         new ClusterProcess(folder.resolve("cluster"), List.of(layout.shape.split(" ")))) {
       cluster = started;
+      if ("suspend-leader".matches(only)) {
+        cluster.allowSuspension();
+      }
       endpoints = cluster.startAll();
-      var only = System.getProperty("ninebark.fault", Soak.choose(layout.onlyFault, ".*"));
       var faults =
           new Faults(cluster, new Random(seed))
               .all().stream().filter(fault -> fault.name().matches(only)).toList();

@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.Bodies;
+import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.TestStore;
+import ninebark.storagenode.file.Hardware;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -113,6 +115,67 @@ class DiskFullTest {
         assertThat(read(s3, i)).isEqualTo(Bodies.of(i, BYTES));
       }
     }
+  }
+
+  @Test
+  void a_rebuild_that_does_not_fit_spares_the_reserves_and_ends_when_objects_are_deleted()
+      throws Exception {
+    var disks = IntStream.range(0, 6).mapToObj(i -> folder.resolve("disk-" + i)).toList();
+    for (var disk : disks) {
+      Files.createDirectory(disk);
+      Files.writeString(disk.resolve(Hardware.DECLARATION), "name " + disk.getFileName());
+    }
+    var config =
+        """
+        disks: %s
+        disk: {capacity-bytes: 48 MiB, reserve-bytes: 16 MiB}
+        classes:
+          STANDARD: {scheme: "RS(2,2)", survives-disks-count: 2, survives-azs-count: 0}
+          REDUCED_REDUNDANCY: null
+          INTELLIGENT_TIERING: null
+          STANDARD_IA: null
+          ONEZONE_IA: null
+          GLACIER_IR: null
+          GLACIER: null
+          DEEP_ARCHIVE: null
+        snapshots: {interval: 2 s}
+        garbage-collection: {grace: 0 s}
+        """
+            .formatted(disks);
+    try (var store = TestStore.start(folder.resolve("data"), config);
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket("full"));
+      // With their parity, these take 168 MiB, and five disks have room for 160 MiB.
+      int count = 21;
+      for (int i = 0; i < count; i++) {
+        putWhenThereIsSpace(s3, i);
+      }
+      Files.move(disks.getLast(), folder.resolve("unplugged"));
+      var pages = store.pages();
+      Await.await(TIMEOUT, () -> pages.page("/status").body().contains("is offline"));
+      CommandOutput.printed(
+          0, "disk", "fail", disks.getLast().toString(), "--admin", store.admin());
+
+      Await.await(TIMEOUT, () -> pages.page("/status").body().contains("is full"));
+      assertThat(pages.json("/disks").findValues("heldBytes"))
+          .isNotEmpty()
+          .allSatisfy(held -> assertThat(held.asLong()).isLessThanOrEqualTo(32L << 20));
+      assertThat(drivesThatMayFail(store)).isEqualTo(1);
+      for (int i = 0; i < count; i++) {
+        assertThat(read(s3, i)).isEqualTo(Bodies.of(i, BYTES));
+      }
+
+      for (int i = 0; i < count; i += 2) {
+        var key = "k" + i;
+        s3.deleteObject(r -> r.bucket("full").key(key));
+      }
+      Await.await(TIMEOUT, () -> drivesThatMayFail(store) == 2);
+      putWhenThereIsSpace(s3, count);
+    }
+  }
+
+  private static int drivesThatMayFail(TestStore store) throws Exception {
+    return store.pages().json("/status").at("/classes/0/tolerance/remainingRedundancy").asInt();
   }
 
   /** Retries a refused write: a busy machine may write faster than it frees. */

@@ -232,6 +232,33 @@ class LateDrivesIT {
   }
 
   @Test
+  void a_container_leaves_the_folders_empty_whose_drives_its_host_has_not_mounted()
+      throws Exception {
+    var volume = Files.createDirectory(folder.resolve("volume"));
+    var options = withDrives(4, volume.resolve("data"));
+    var point = Files.createDirectory(folder.resolve("ssd"));
+    var binds =
+        "mount --bind %s %s && for d in %s/d?; do mount --bind $d $d; done"
+            .formatted(point, volume, folder);
+    var mounted = "mount -t tmpfs ssd " + point + " && " + binds;
+    try (var store = start(options.within(Mounts.running(mounted)))) {
+      put(store);
+      awaitMirrors(store);
+      store.stop();
+    }
+    unplug(4);
+    Files.createDirectory(drive(4));
+    try (var store = start(options.within(Mounts.running(binds)))) {
+      put(store);
+      verify(store);
+      Await.await(TIMEOUT, () -> store.json("/status").toString().contains("is offline"));
+      assertThat(store.json("/status").toString()).contains("cannot be used");
+      assertThat(point).isEmptyDirectory();
+      assertThat(drive(4)).isEmptyDirectory();
+    }
+  }
+
+  @Test
   void other_digits_and_an_odd_time_zone_change_nothing_and_old_names_are_found() throws Exception {
     var data = folder.resolve("data");
     var host = "JAVA_TOOL_OPTIONS=-Duser.language=ar -Duser.country=EG -Dfile.encoding=ISO-8859-6";

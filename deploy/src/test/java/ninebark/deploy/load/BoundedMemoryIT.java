@@ -109,12 +109,27 @@ class BoundedMemoryIT {
       assertThat(s3.listObjectsV2(r -> r.bucket("large")).keyCount())
           .isEqualTo(CLIENTS + SMALL_OBJECTS);
       assertThat(store.isAlive()).isTrue();
-      assertThat(store.stop()).isZero();
+      // The kernel ends a process in this way if other programs take the memory.
+      store.kill();
       observer.join();
+      restartWithin(limit, body);
     }
     System.out.println("peak of the process's own memory: " + (peakBytes.get() >> 20) + " MiB");
     // The system could give all other memory back, so it would have ended the server above this.
     assertThat(peakBytes.get()).isBetween(1L, LIMIT_BYTES - SYSTEM_BYTES);
+  }
+
+  /** The replay after a crash must fit the limit too, or the kernel would end each start. */
+  private void restartWithin(MemoryLimit limit, byte[] body) throws Exception {
+    try (var store =
+            StoreProcess.startPackaged(
+                limit.running(Path.of("package/ninebark").toAbsolutePath().toString()),
+                folder.resolve("data"),
+                StoreProcess.thisBuild());
+        var links = store.presigner()) {
+      assertThat(get(getLink(links, "k" + (CLIENTS - 1)), body)).isTrue();
+      assertThat(store.stop()).isZero();
+    }
   }
 
   @Test

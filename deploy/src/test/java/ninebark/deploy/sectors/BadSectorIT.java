@@ -248,6 +248,24 @@ class BadSectorIT {
   }
 
   @Test
+  void the_scrub_finds_a_bad_sector_whose_bytes_are_still_in_the_page_cache() throws Exception {
+    var server = store.add(SETTINGS, IN_MEMORY, "ext4", IN_MEMORY, IN_MEMORY);
+    store.start();
+    store.scrub();
+    var drive = server.drives.get(1);
+    var container = drive.folder.resolve("containers/00000001.nbc");
+    assertThat(Files.readAllBytes(container)).isNotEmpty();
+    breakOneSectorIn(drive, 1, 3, 5);
+    assertThat(Files.readAllBytes(container)).as("read from the cache").isNotEmpty();
+    assertThat(drive.failedReadCount()).isZero();
+
+    store.scrub();
+
+    assertThat(drive.failedReadCount()).isPositive();
+    store.takeAtItsWord(store.awaitHealed());
+  }
+
+  @Test
   void a_dead_drive_is_named_although_drives_may_sleep() throws Exception {
     var alerts = Files.createFile(folder.resolve("alerts"));
     var server =
@@ -284,6 +302,10 @@ class BadSectorIT {
       var _ =
           server.await(
               "/status", status -> status.findValuesAsString("outageCount").contains("" + count));
+      if (outage == 3) {
+        server.kill();
+        server.start();
+      }
     }
 
     var status = server.await("/status", now -> AgeingStore.says(now, "to other disks"));

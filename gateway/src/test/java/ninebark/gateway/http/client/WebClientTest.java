@@ -13,6 +13,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -117,6 +118,29 @@ class WebClientTest {
       assertThat(body.readNBytes(2 * MAX_BYTES)).hasSize(2 * MAX_BYTES);
     }
     disconnected.get();
+  }
+
+  @Test
+  void neither_a_name_nor_a_redirect_leads_around_the_check_of_addresses() throws Exception {
+    int port = server.getAddress().getPort();
+    server.createContext(
+        "/moved",
+        exchange -> {
+          try (exchange) {
+            exchange.getResponseHeaders().add("location", "http://127.0.0.1:" + port + "/half");
+            exchange.sendResponseHeaders(307, -1);
+          }
+        });
+    try (var ofTenant = new WebClient(AddressRule.PUBLIC, Optional.empty(), LONG, MAX_BYTES);
+        var ofOwner = new WebClient(AddressRule.DECLARED, Optional.empty(), LONG, MAX_BYTES)) {
+      for (var host : List.of("localhost", "2130706433", "[::ffff:127.0.0.1]", "0.0.0.0")) {
+        var request = HttpRequest.newBuilder(URI.create("http://" + host + ":" + port + "/half"));
+        assertThatThrownBy(() -> ofTenant.send(request, LONG, BodyHandlers.discarding()), host)
+            .hasMessageContaining("private");
+      }
+      assertThat(ofOwner.send(get("/moved"), LONG, BodyHandlers.discarding()).statusCode())
+          .isEqualTo(307);
+    }
   }
 
   @Test
