@@ -361,7 +361,8 @@ final class NodeClient implements AutoCloseable {
       throw new IOException(Failures.describe(refused.getCause()), refused.getCause());
     } catch (TimeoutException _) {
       connection.close();
-      throw new IOException("the connection was not authenticated in time");
+      throw new IOException(
+          "the connection was not authenticated in time, as when the machine hangs or its link loses large packets");
     }
   }
 
