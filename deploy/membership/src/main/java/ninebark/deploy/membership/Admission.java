@@ -213,7 +213,14 @@ public record Admission(StoreKeys keys, Optional<Gateway> gateway) {
         added.name(),
         HostPort.format(added.address()),
         added.az());
-    return welcome(file.get(), added, applicant).withReason(result);
+    // Nobody watches a machine that joins with the secret, so it is only warned.
+    var warning =
+        applicant
+            .withRoles(added.roles())
+            .forgottenAz(machines)
+            .filter(_ -> granted.replaced().isEmpty())
+            .map("WARNING: %s.%n"::formatted);
+    return welcome(file.get(), added, applicant).withReason(warning.orElse("") + result);
   }
 
   /**

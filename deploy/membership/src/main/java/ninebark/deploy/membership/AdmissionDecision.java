@@ -139,6 +139,11 @@ record AdmissionDecision(
                 .formatted(HostPort.format(member.address()), member.name()));
       }
     }
+    var forgottenAz = applicant.withRoles(invitation.roles()).forgottenAz(machines);
+    if (replaced.isEmpty() && forgottenAz.isPresent()) {
+      return new Refused(
+          forgottenAz.get() + ". Start it again with --az and one of these names, or a new name");
+    }
     return new Granted(
         applicant
             .withRoles(invitation.roles())

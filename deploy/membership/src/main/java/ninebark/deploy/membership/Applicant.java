@@ -78,6 +78,18 @@ public record Applicant(
   }
 
   /**
+   * Returns a remark if this machine names no AZ, although all others that store do. Its AZ cannot
+   * change later, and as an AZ of its own it would get a shard of far too many stripes.
+   */
+  Optional<String> forgottenAz(Machines known) {
+    var azs = known.groupingAzs();
+    return Optional.of(
+            "without --az this machine is an AZ of its own, whereas the others are grouped into "
+                + String.join(", ", azs))
+        .filter(_ -> az.isEmpty() && roles.contains(ProcessRole.STORAGE) && !azs.isEmpty());
+  }
+
+  /**
    * Returns the member that this machine becomes.
    *
    * @throws IllegalArgumentException if a name or the address is invalid

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -232,6 +233,19 @@ public record Machines(List<Machine> all) {
   public List<Machine> removed() {
     var names = members().stream().map(Machine::name).collect(Collectors.toSet());
     return all.stream().filter(one -> !names.contains(one.name())).toList();
+  }
+
+  /**
+   * Returns the AZs of a cluster that groups its machines, so that each AZ has several that store;
+   * none for any other cluster.
+   */
+  List<String> groupingAzs() {
+    var counts =
+        members(ProcessRole.STORAGE).stream()
+            .collect(Collectors.groupingBy(Machine::az, TreeMap::new, Collectors.counting()));
+    return counts.size() > 1 && !counts.containsValue(1L)
+        ? List.copyOf(counts.keySet())
+        : List.of();
   }
 
   /** Returns a name that no machine ever had: the wished one, or that name with a number. */

@@ -196,6 +196,40 @@ class AdmissionDecisionTest {
   }
 
   @Test
+  void a_token_needs_an_az_once_each_az_has_several_machines() throws IOException {
+    var keys = MemberKeys.generate(CLUSTER, NOW);
+    var gateway = Set.of(ProcessRole.GATEWAY);
+    var list = new Machines(List.of(machine("inviter", keys.fingerprint(), gateway)));
+    var refused = new ArrayList<String>();
+    for (var name : List.of("a1", "a2", "b1", "b2")) {
+      var address = JoinOptions.parseAddress(name);
+      list = list.with(Machine.of(name, name.substring(0, 1), address, name, ProcessRole.ALL));
+      for (var proof : List.of(Proof.UNUSED_TOKEN, Proof.SECRET)) {
+        for (var az : List.of(Optional.<String>empty(), Optional.of("new"))) {
+          var own =
+              Membership.of(Membership.Stage.MEMBER, keys)
+                  .with(list)
+                  .withInvitation(proof.invitation(STORAGE), NOW);
+          var applicant =
+              new Applicant(
+                  "caller", az, "caller", 9002, false, STORAGE, PUBLIC_KEY, Optional.empty());
+          var decision =
+              new AdmissionDecision(CLUSTER, own, list, true, Optional.of("secret"), 2, false, NOW);
+          if (decision.decide(proof.credential(), KEY, applicant) instanceof Refused(var reason)) {
+            refused.add("%s, %s, %s: %s".formatted(name, proof, az.isPresent(), reason));
+          }
+        }
+      }
+    }
+
+    assertThat(refused)
+        .singleElement()
+        .asString()
+        .startsWith("b2, UNUSED_TOKEN, false: ")
+        .contains("grouped into a, b", "--az");
+  }
+
+  @Test
   void only_the_proved_key_is_admitted_and_never_a_removed_one() {
     assertForAdmitted(
         one -> {
