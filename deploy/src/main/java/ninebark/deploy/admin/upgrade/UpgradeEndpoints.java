@@ -7,6 +7,7 @@ import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminEndpoint.Response;
 import ninebark.metadata.Index;
+import ninebark.metadata.raft.client.ClusterUpgrade;
 
 /**
  * The admin endpoints {@code GET /upgrade} and {@code POST /upgrade/finish}, which return the same.

@@ -3,7 +3,7 @@
  * finished, new formats stay off, so that the previous release can return.
  *
  * <p>{@link UpgradeCommand} calls {@link UpgradeEndpoints} and prints the {@link UpgradeView}. When
- * an upgrade may finish, and when it finishes by itself, is decided by {@code FeatureLevelGate} in
- * {@code metadata.raft.client}.
+ * an upgrade may finish, and when it finishes by itself, is decided by {@code FeatureLevelGate} and
+ * {@code ClusterUpgrade} in {@code metadata.raft.client}.
  */
 package ninebark.deploy.admin.upgrade;

@@ -14,6 +14,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.raft.Features;
+import ninebark.metadata.raft.client.ClusterUpgrade;
 import org.junit.jupiter.api.Test;
 
 class ClusterUpgradeTest {

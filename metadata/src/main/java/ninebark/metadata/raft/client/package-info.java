@@ -14,7 +14,8 @@
  * to it. An entry without a response is sent again unchanged, which is safe because the state
  * machine applies it only once.
  *
- * <p>The package also has two protocols that address the group as a whole: {@code IndexVoters} adds
- * and removes voters, and {@code DemandExchange} lets the members wake and become idle together.
+ * <p>Three classes address the group as a whole: {@code IndexVoters} adds and removes voters,
+ * {@code DemandExchange} lets the members wake and become idle together, and {@code ClusterUpgrade}
+ * finishes an upgrade once all members run the new release.
  */
 package ninebark.metadata.raft.client;

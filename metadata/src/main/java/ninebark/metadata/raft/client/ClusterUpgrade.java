@@ -1,4 +1,4 @@
-package ninebark.deploy.admin.upgrade;
+package ninebark.metadata.raft.client;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -49,7 +49,7 @@ public final class ClusterUpgrade implements Worker.Owner, AutoCloseable {
   }
 
   /** Returns the state of an upgrade, with the obstacle that the members put in its way. */
-  static Upgrade state(Index index, Supplier<Optional<String>> obstacleOfMembers)
+  public static Upgrade state(Index index, Supplier<Optional<String>> obstacleOfMembers)
       throws IOException {
     var ofIndex = index.upgrade();
     return ofIndex.isFinished()
@@ -61,13 +61,14 @@ public final class ClusterUpgrade implements Worker.Owner, AutoCloseable {
   }
 
   /** Finishes an upgrade unless it has an obstacle, and returns the state afterwards. */
-  static Upgrade finish(Index index, Supplier<Optional<String>> obstacleOfMembers)
+  public static Upgrade finish(Index index, Supplier<Optional<String>> obstacleOfMembers)
       throws IOException {
     var state = state(index, obstacleOfMembers);
     return state.obstacle().isPresent() ? state : index.finishUpgrade();
   }
 
-  Duration run() throws IOException {
+  /** Runs one round, and returns the time until the next. */
+  public Duration run() throws IOException {
     if (isFinished) {
       return INTERVAL;
     }
