@@ -34,7 +34,8 @@ public record GatewayIdentities(IdentityTransfer transfer) implements StoreIdent
   @Override
   public Added add(Map<String, String> documents) throws IOException {
     var result = transfer.add(documents);
-    return new Added(result.added().size(), result.refused());
+    var refused = result.refused().stream().map(IdentityTransfer.Named::toString).toList();
+    return new Added(result.added().size(), refused);
   }
 
   @Override

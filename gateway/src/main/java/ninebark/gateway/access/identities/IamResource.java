@@ -62,7 +62,7 @@ public abstract sealed class IamResource {
       this.idPrefix = idPrefix;
     }
 
-    String lowerCase() {
+    public String lowerCase() {
       return Texts.lowerCase(label);
     }
   }

@@ -17,13 +17,21 @@ import ninebark.gateway.access.identities.Identities.Change;
  * them. Threads: safe.
  */
 public record IdentityTransfer(Identities identities, SecretBox secrets) {
+  /** The kind and the name of an identity, whose text is {@code user anna}. */
+  public record Named(IamResource.Kind kind, String name) {
+    @Override
+    public String toString() {
+      return kind.lowerCase() + " " + name;
+    }
+  }
+
   /**
-   * The identities that were added or replaced, and those that were not, as {@code user anna}.
+   * The identities that were added or replaced, and those that were not.
    *
    * @param refused because another user has one of their access keys, or this store has newer
    *     versions of an encryption key, which must not be lost
    */
-  public record Result(List<String> added, List<String> refused) {}
+  public record Result(List<Named> added, List<Named> refused) {}
 
   /** Returns the documents by their names in the index. Their secrets are not encrypted. */
   public Map<String, String> export() throws IOException {
@@ -96,19 +104,19 @@ public record IdentityTransfer(Identities identities, SecretBox secrets) {
     return identities.commit(
         base -> {
           var changes = new HashMap<String, Optional<String>>();
-          var added = new ArrayList<String>();
-          var refused = new ArrayList<String>();
+          var added = new ArrayList<Named>();
+          var refused = new ArrayList<Named>();
           documents.forEach(
               (name, text) -> {
                 var copy = decode(name, text);
-                var label = copy.kind().lowerCase() + " " + copy.name;
+                var named = new Named(copy.kind(), copy.name);
                 if (isTaken(base, name, copy) || isOlder(base, name, copy)) {
-                  refused.add(label);
+                  refused.add(named);
                 } else if (base.find(name).filter(old -> open(name, old).equals(text)).isEmpty()) {
                   StoredSecrets.replace(
                       copy, (purpose, secret) -> Optional.of(secrets.seal(purpose, secret)));
                   changes.put(name, Optional.of(IamResourceFormat.encode(copy)));
-                  added.add(label);
+                  added.add(named);
                 }
               });
           return new Change<>(new Result(added, refused), changes);

@@ -90,10 +90,9 @@ final class ArchiveEndpoints {
     return MinioCall.response(result);
   }
 
-  private static void list(ObjectNode to, List<String> identities) {
+  private static void list(ObjectNode to, List<IdentityTransfer.Named> identities) {
     for (var identity : identities) {
-      int space = identity.indexOf(' ');
-      to.withArray(field(identity.substring(0, space))).add(identity.substring(space + 1));
+      to.withArray(field(identity.kind().lowerCase())).add(identity.name());
     }
   }
 
