@@ -33,9 +33,14 @@ final class Growth {
    * @param when such as "in about 40 days"
    * @param basis the clause that follows it
    */
-  record Outlook(String when, String basis) {
+  record Outlook(String when, String basis, boolean isFull) {
+    static final Outlook FULL = new Outlook("now", "so delete objects or add drives", true);
     static final Outlook INCOMPLETE =
         new Outlook("not known now", "because a disk is offline or being rebuilt");
+
+    Outlook(String when, String basis) {
+      this(when, basis, false);
+    }
   }
 
   /** The forecast for scripts, and the same in words. */
@@ -77,7 +82,7 @@ final class Growth {
   /** Works like {@link #forecast}, but also says why there is none, or gives a rough one. */
   synchronized Outlook outlook(Instant now, long usedBytes, long capacityBytes) {
     if (usedBytes >= capacityBytes) {
-      return new Outlook("now", "so delete objects or add drives");
+      return Outlook.FULL;
     }
     var first = samples.isEmpty() ? new Sample(now, usedBytes) : samples.getFirst();
     var time = Duration.between(first.at, now);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
+import ninebark.gateway.services.admin.AdminJson;
 import org.junit.jupiter.api.Test;
 
 class GrowthTest {
@@ -56,6 +57,10 @@ class GrowthTest {
     assertThat(outlook(growth, week, 100, 200))
         .isEqualTo("not in sight, because the data has not grown in the last 7 days");
     assertThat(outlook(growth, week, 200, 200)).startsWith("now,");
+    assertThat(AdminJson.write(growth.outlook(START.plus(week), 200, 200)))
+        .as("the field by which the console warns")
+        .contains("\"isFull\" : true");
+    assertThat(growth.outlook(START.plus(week), 199, 200).isFull()).isFalse();
   }
 
   @Test

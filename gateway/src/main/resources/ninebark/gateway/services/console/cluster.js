@@ -79,8 +79,7 @@ function Machine({node, disks, isSummary, isZoneDown, onOpen}) {
   const isMissed = node.error && !node.maintenanceEnd && !isZoneDown;
   const conspicuous = disks.filter(disk => !disk.isNodeDown && stateOf(disk)[0] !== 'ok');
   const tiles = !isSummary ? disks : conspicuous.length > MAX_TILES_OF_MACHINE ? [] : conspicuous;
-  // Most words begin with the state, and only 'restoring' has a figure after it.
-  const states = [...Map.groupBy(disks, disk => stateOf(disk)[1].split(',')[0])].map(([words, alike]) => `${alike.length} ${words}`).join(', ');
+  const states = [...Map.groupBy(disks, disk => stateOf(disk).at(-1))].map(([words, alike]) => `${alike.length} ${words}`).join(', ');
   const level = ['critical', 'warning', 'none'].find(one => disks.some(disk => stateOf(disk)[0] === one)) ?? 'ok';
   const sum = field => disks.reduce((total, disk) => total + disk[field], 0);
   return html`<div class=${isSummary ? 'node summary' : 'node'}>

@@ -33,7 +33,7 @@ export const needsDrive = disk => !disk.isNodeDown && !disk.draining && !isSound
 
 export const isEmpty = disk => !disk.groups && !disk.departingGroups && !disk.heldBytes;
 
-/** Returns the state of a disk in a few words, and how much it matters. */
+/** Returns how much the state of a disk matters, the state in a few words and, if those have a figure, the words without it. */
 export function stateOf(disk) {
   // Nothing is known to be wrong with the drives of an offline node.
   if (disk.isNodeDown) return ['none', disk.failed ? 'marked as failed' : disk.isInMaintenance ? 'in maintenance' : 'unreachable'];
@@ -42,7 +42,7 @@ export function stateOf(disk) {
   if (disk.state === 'offline') return ['critical', 'offline'];
   if (disk.state === 'suspect') return ['critical', 'no writes'];
   if (disk.state === 'full') return ['warning', 'full'];
-  if (disk.restoration) return ['warning', `restoring, ${Math.floor(percent(disk.restoration.restoredBytes, disk.restoration.expectedBytes))} %`];
+  if (disk.restoration) return ['warning', `restoring, ${Math.floor(percent(disk.restoration.restoredBytes, disk.restoration.expectedBytes))} %`, 'restoring'];
   if (disk.draining) return ['none', isEmpty(disk) ? 'drained' : 'draining'];
   if (disk.errors?.trend === 'failing') return ['warning', 'keeps failing'];
   if (disk.errors?.trend === 'rising') return ['warning', 'has errors'];

@@ -85,7 +85,7 @@ function Room({status}) {
 const SOON_MILLIS = 30 * 86400e3;
 
 function Outlook({status: {outlook, forecast, at}}) {
-  const isSoon = outlook.when === 'now' || (forecast && new Date(forecast.fullAt) - new Date(at) < SOON_MILLIS);
+  const isSoon = outlook.isFull || (forecast && new Date(forecast.fullAt) - new Date(at) < SOON_MILLIS);
   return html`<${Answer} question="When will it be full?" level=${isSoon ? 'warning' : undefined} answer=${sentence(outlook.when).slice(0, -1)}>${outlook.basis}.<//>`;
 }
 
@@ -139,7 +139,8 @@ export function RecentAlerts({receivers, recent}) {
 
 export function Headline({status}) {
   const [first, ...rest] = status.findings;
-  const isFirstAbove = first && status.headline.endsWith(first.what);
+  // The headline names the first finding, unless all is well.
+  const isFirstAbove = first && status.health !== 'ok';
   const listed = isFirstAbove ? rest : status.findings;
   return html`<section class=${`notice ${status.health} stack`}>
     <h1>${status.headline}</h1>
