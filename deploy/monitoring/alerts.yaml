@@ -239,7 +239,7 @@ groups:
           summary: "1 % of the requests to {{ $labels.job }} wait longer than {{ $value | humanizeDuration }}"
           description: >-
             This is the time from the end of a request to the beginning of its response, so slow clients do not matter. The
-            dashboard "Ninebark disks and repair" shows slow disks by the duration of their syncs, "Ninebark index" the
+            dashboard "Ninebark disks and repair" shows slow disks by the duration of their fsyncs, "Ninebark index" the
             index. Run 'ninebark status' to see whether a disk is suspect or a repair runs.
 
       - alert: NinebarkScrubLate

@@ -63,7 +63,7 @@ record FullDrive(Shortage shortage, Site site) {
     site.checkNoDriveIsBlamed();
     List.of(Site.SMALL, Site.LARGE).forEach(size -> assertThat(site.put(size)).isEqualTo(507));
     site.checkObjects();
-    assertThat(site.server().s3("GET", "/life", new byte[0]).status()).isEqualTo(200);
+    assertThat(site.server().s3("GET", "/site", new byte[0]).status()).isEqualTo(200);
     fill();
   }
 

@@ -63,7 +63,7 @@ class KernelLimitsIT {
     try (var store = StoreProcess.start(drive.resolve("data"), options.within(mounts));
         var s3 = StoreProcess.clientWithoutRetries(store.endpoint(), SHORTAGE_TIME)) {
       var variables = "drive=%s; server=%d; ".formatted(drive, store.pid());
-      s3.createBucket(r -> r.bucket("life"));
+      s3.createBucket(r -> r.bucket("site"));
       assertThat(put(s3, Site.MEDIUM)).isTrue();
       try {
         Mounts.in(store.pid(), variables + begin);
@@ -94,7 +94,7 @@ class KernelLimitsIT {
     int number = uploadCount++;
     try {
       s3.putObject(
-          r -> r.bucket("life").key("k" + number), RequestBody.fromBytes(Bodies.of(number, size)));
+          r -> r.bucket("site").key("k" + number), RequestBody.fromBytes(Bodies.of(number, size)));
       sizes.put(number, size);
       return true;
     } catch (S3Exception refused) {
@@ -108,7 +108,7 @@ class KernelLimitsIT {
   private void checkObjects(S3Client s3) {
     sizes.forEach(
         (number, size) ->
-            assertThat(s3.getObjectAsBytes(r -> r.bucket("life").key("k" + number)).asByteArray())
+            assertThat(s3.getObjectAsBytes(r -> r.bucket("site").key("k" + number)).asByteArray())
                 .isEqualTo(Bodies.of(number, size)));
   }
 }

@@ -275,7 +275,7 @@ final class Scenario {
       return false;
     }
     // Only a change shows the server that a flush or compaction of its index has failed.
-    site.server().s3("DELETE", "/life/missing", new byte[0]);
+    site.server().s3("DELETE", "/site/missing", new byte[0]);
     var problems = site.problems();
     if (!wasRestarted
         && fault.errno() != Errno.EMFILE

@@ -195,7 +195,7 @@ final class Site implements AutoCloseable {
       return List.of("the index has no mirror");
     }
     if (objects.isEmpty()) {
-      server().s3("PUT", "/life", new byte[0]);
+      server().s3("PUT", "/site", new byte[0]);
     }
     int status = put(MEDIUM);
     return status == 200 ? List.of() : List.of("an upload gets " + status);
@@ -231,7 +231,7 @@ final class Site implements AutoCloseable {
   /** Uploads a new object, and returns the status. */
   int put(int size) {
     int number = uploadCount++;
-    var reply = server().s3("PUT", "/life/" + number, Bodies.of(number, size));
+    var reply = server().s3("PUT", "/site/" + number, Bodies.of(number, size));
     // The bucket may be missing during a fault of the first start.
     assertThat(reply.status()).as("upload: %s", reply).isIn(200, 404, 503, 507, 0);
     if (reply.status() == 200) {
@@ -245,7 +245,7 @@ final class Site implements AutoCloseable {
     var numbers = objects.keySet().stream().filter(one -> objects.get(one) == size).toList();
     for (int number : numbers) {
       objects.remove(number);
-      if (server().s3("DELETE", "/life/" + number, new byte[0]).status() == 204) {
+      if (server().s3("DELETE", "/site/" + number, new byte[0]).status() == 204) {
         deleted.add(number);
       }
     }
@@ -259,7 +259,7 @@ final class Site implements AutoCloseable {
             .formatted("<Object><Key>%s</Key></Object>".formatted("k".repeat(1000)).repeat(500));
     var statuses = new TreeSet<Integer>();
     for (int count = 0; count < 9; count++) {
-      var reply = server().s3("POST", "/life?delete=", body.getBytes(StandardCharsets.UTF_8));
+      var reply = server().s3("POST", "/site?delete=", body.getBytes(StandardCharsets.UTF_8));
       statuses.add(reply.text().contains("<Error>") ? 503 : reply.status());
     }
     return statuses;
@@ -273,12 +273,12 @@ final class Site implements AutoCloseable {
     }
     objects.forEach(
         (number, size) -> {
-          var reply = server().s3("GET", "/life/" + number, new byte[0]);
+          var reply = server().s3("GET", "/site/" + number, new byte[0]);
           assertThat(reply.status()).as("object %d: %s", number, reply).isEqualTo(200);
           assertThat(Arrays.equals(reply.body(), Bodies.of(number, size))).isTrue();
         });
     for (int number : deleted) {
-      assertThat(server().s3("GET", "/life/" + number, new byte[0]).status()).isEqualTo(404);
+      assertThat(server().s3("GET", "/site/" + number, new byte[0]).status()).isEqualTo(404);
     }
   }
 

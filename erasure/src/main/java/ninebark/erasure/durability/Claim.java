@@ -183,9 +183,9 @@ public record Claim(
                 lines.add(
                     new Line(
                         "acknowledged at",
-                        "%d of %d shards synced: at that moment %d may be lost"
+                        "%d of %d shards fsynced: at that moment %d may be lost"
                             .formatted(
-                                it.syncedShards(),
+                                it.fsyncedShards(),
                                 it.redundancy().n(),
                                 it.remainingRedundancyAtFirst()))));
     lines.add(

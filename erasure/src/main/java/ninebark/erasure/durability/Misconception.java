@@ -164,15 +164,15 @@ public record Misconception(String name, String argument, String fault, List<Cla
     return new Misconception(
         "quorum",
         "Respond 200 after a quorum; the rest is written in the background.",
-        "For an erasure code the quorum is the durability: with w shards synced, w-k may be lost."
-            + " The code's m holds only when all n are synced.",
+        "For an erasure code the quorum is the durability: with w shards fsynced, w-k may be lost."
+            + " The code's m holds only when all n are fsynced.",
         List.of(acknowledged(code, 6), acknowledged(code, 7), acknowledged(code, 8)));
   }
 
-  private static Claim.Line acknowledged(Redundancy code, int synced) {
+  private static Claim.Line acknowledged(Redundancy code, int fsynced) {
     return new Claim.Line(
-        "RS(6,2), " + synced + " synced",
-        new Acknowledgement(code, synced).remainingRedundancyAtFirst() + " may be lost");
+        "RS(6,2), " + fsynced + " fsynced",
+        new Acknowledgement(code, fsynced).remainingRedundancyAtFirst() + " may be lost");
   }
 
   private static Misconception twentySevenNines() {

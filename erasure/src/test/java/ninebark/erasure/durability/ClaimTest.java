@@ -61,7 +61,7 @@ class ClaimTest {
         .contains("RS(5,4)", "1.6 per 100 disk-years", "15 min to detect", "30 min in the queue")
         .contains("16 TB", "299 peers", "20 MB/s", "10% of stripes", "scrub every 14 d")
         .contains("3/3/3", "1e-4 per AZ-year", "6 of 300 nodes", "per stripe-year, estimated")
-        .contains("8 of 9 shards synced: at that moment 3 may be lost", "1e9 objects of 4 stripes")
+        .contains("8 of 9 shards fsynced: at that moment 3 may be lost", "1e9 objects of 4 stripes")
         .contains("+ two AZs destroyed", "- loss of the index");
     var plain = Claim.of(PLAIN, new ExactChain());
     assertThat(plain.counted()).containsExactly("independent failures");
@@ -135,7 +135,7 @@ class ClaimTest {
     assertThatThrownBy(() -> new RepairTime.Given(Duration.ZERO)).hasMessageContaining("PT0S");
     assertThatThrownBy(() -> new BatchSpread(0.5, 5)).hasMessageContaining("found 2.5");
     assertThatThrownBy(() -> new Acknowledgement(PLAIN.redundancy(), 4))
-        .hasMessageContaining("needs 5 to 9 synced shards, found 4");
+        .hasMessageContaining("needs 5 to 9 fsynced shards, found 4");
     assertThatThrownBy(() -> new PlacementGroups(5, 1).groupLost(PLAIN.redundancy(), 2))
         .hasMessageContaining("5 nodes");
     assertThatThrownBy(

@@ -55,13 +55,13 @@ public final class FsyncedGrpc implements RpcType {
 
     @Override
     public GrpcServicesImpl newRaftServerRpc(RaftServer server) {
-      var synced =
+      var fsynced =
           (RaftServer)
               Proxy.newProxyInstance(
                   FsyncedGrpc.class.getClassLoader(),
                   new Class<?>[] {RaftServer.class},
                   (self, method, arguments) -> invoke(server, method, arguments));
-      return (GrpcServicesImpl) super.newRaftServerRpc(synced);
+      return (GrpcServicesImpl) super.newRaftServerRpc(fsynced);
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The caller of the proxy gets the future.

@@ -58,7 +58,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Shows the bugs in Ratis that this package corrects, without any correction. The test plays the
+ * Shows the bugs in Ratis that this package corrects, without any correction. The test acts as the
  * peers b, c and d of the replica a. Each method asserts the faulty behaviour, so it fails with the
  * release of Ratis that makes its correction unnecessary.
  */

@@ -93,9 +93,9 @@ public final class Folders {
     fsync(file.toAbsolutePath().getParent());
   }
 
-  /** Makes the names in a folder durable. */
-  public static void fsync(Path folder) throws IOException {
-    try (var channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+  /** Makes the names in a folder durable, or the content of a file. */
+  public static void fsync(Path path) throws IOException {
+    try (var channel = FileChannel.open(path, StandardOpenOption.READ)) {
       channel.force(true);
     }
   }

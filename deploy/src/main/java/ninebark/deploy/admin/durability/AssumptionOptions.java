@@ -215,7 +215,7 @@ final class AssumptionOptions {
   @Option(
       names = "--ack",
       paramLabel = "SHARDS",
-      description = "Shards that are synced when a write is acknowledged. Default: all.")
+      description = "Shards that are fsynced when a write is acknowledged. Default: all.")
   private Optional<Integer> ack = Optional.empty();
 
   @Option(names = "--objects", description = "Objects stored. Default: 1e9.")

@@ -227,7 +227,7 @@ class DurabilityCommandTest {
           --read-errors 1e14             | expected a rate such as 1e-14
           --scheme rs:1000,1             | k+m <= 1000, found k=1000, m=1
           --scheme clay:4,1              | Clay(k,m) needs k >= 2, m >= 2
-          --ack 3                        | needs 6 to 8 synced shards, found 3
+          --ack 3                        | needs 6 to 8 fsynced shards, found 3
           --lost-nodes 400                     | lost nodes must be 0 to 300 of the fleet, found 400
           --method guess                 | Invalid value for option '--method'
           --bogus                        | Unknown option: '--bogus'

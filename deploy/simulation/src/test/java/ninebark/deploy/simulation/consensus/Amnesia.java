@@ -120,7 +120,7 @@ final class Amnesia {
       taken.machine.cutPower();
       if (!hasWitness(taken)) {
         schedule.log(
-            "{} is not reverted, because its data drive had not synced its positions",
+            "{} is not reverted, because its data drive had not fsynced its positions",
             taken.machine);
         backup = Optional.empty();
         taken.machine.start();

@@ -152,7 +152,7 @@ final class Drive {
   }
 
   private void await() {
-    schedule.faults.notice(Nemesis.Moment.SYNC, schedule.machine());
+    schedule.faults.notice(Nemesis.Moment.FSYNC, schedule.machine());
     access();
     int usualMillis = schedule.faults.isActive() ? maxFsyncMillis : 10;
     schedule.sleep(schedule.upTo(Duration.ofMillis(health == Health.SLOW ? 2000 : usualMillis)));

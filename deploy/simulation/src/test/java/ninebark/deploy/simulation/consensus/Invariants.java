@@ -150,7 +150,7 @@ final class Invariants {
                 return synced == null || isDurable(machine, synced);
               }
             });
-    require(isRight, "an unsynced entry counts as synced", machine);
+    require(isRight, "an unsynced entry counts as fsynced", machine);
   }
 
   void killed(Machine machine) {
@@ -487,7 +487,7 @@ final class Invariants {
                 replica.getInfo().getCurrentTerm() != term
                     || (replica.getRaftLog().getFlushIndex() >= index
                         && isDurable(machine, position))),
-        "an entry was acknowledged before its sync",
+        "an entry was acknowledged before its fsync",
         machine,
         position);
     schedule.faults.notice(Nemesis.Moment.ACKNOWLEDGEMENT, machine);
@@ -540,7 +540,7 @@ final class Invariants {
         new Committed(TermIndex.valueOf(entry), entry.getStateMachineLogEntry().getLogData(), term);
     require(
         isDurable(machine, own.position),
-        "an entry was applied before its sync",
+        "an entry was applied before its fsync",
         machine,
         own.position);
     require(

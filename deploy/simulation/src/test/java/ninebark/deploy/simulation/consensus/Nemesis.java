@@ -34,7 +34,7 @@ final class Nemesis {
     TRUNCATION,
     PURGE,
     LOG_FSYNC,
-    SYNC,
+    FSYNC,
     PREEMPTION
   }
 
@@ -198,7 +198,7 @@ final class Nemesis {
   void notice(Moment moment, Machine machine) {
     noticed.add(moment);
     // These three are so frequent that nothing would last.
-    if (moment != Moment.SYNC && moment != Moment.LOG_FSYNC && moment != Moment.ACKNOWLEDGEMENT) {
+    if (moment != Moment.FSYNC && moment != Moment.LOG_FSYNC && moment != Moment.ACKNOWLEDGEMENT) {
       waiters.stream()
           .filter(each -> each.isDue.test(moment, machine) && schedule.random.nextBoolean())
           .forEach(each -> schedule.after(Duration.ZERO, () -> wake(each)));
