@@ -6,12 +6,16 @@ import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -23,6 +27,8 @@ import ninebark.gateway.http.client.AddressRule;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.background.Activity;
+import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -42,6 +48,10 @@ class ModuleDependenciesTest {
           List.of("gateway", "scrubber", "lifecycle"),
           List.of("bench"),
           List.of("deploy"));
+
+  /** The packages in deploy/src. */
+  private static final Pattern EXECUTABLE =
+      Pattern.compile("ninebark\\.deploy(\\.(admin|process).*)?");
 
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
@@ -185,6 +195,39 @@ class ModuleDependenciesTest {
   private static boolean isLoop(JavaField field) {
     return field.getType().getAllInvolvedRawTypes().stream()
         .anyMatch(type -> type.isAssignableTo(Worker.class));
+  }
+
+  /** See "What may stay in deploy?" in deploy/DECISIONS.md. */
+  @Test
+  void the_executable_has_only_commands_and_assembly_and_no_worker_of_another_subject()
+      throws IOException {
+    try (var entries = Files.list(Path.of("src/main/java/ninebark/deploy"))) {
+      assertThat(entries.filter(Files::isDirectory).map(one -> one.getFileName().toString()))
+          .containsExactlyInAnyOrder("admin", "process");
+    }
+    assertThat(
+            CLASSES.get(BackgroundLoop.class).getDirectDependenciesToSelf().stream()
+                .map(Dependency::getOriginClass)
+                .filter(user -> EXECUTABLE.matcher(user.getPackageName()).matches())
+                .map(ModuleDependenciesTest::outermostName))
+        .as("loops that look after the secret files and the memory of the process")
+        .containsOnly("BackendProcess", "KeyUpkeep", "ServerLoop", "StoreWorkers");
+  }
+
+  @Test
+  void the_architecture_names_each_class_that_wakes_an_idle_server() throws IOException {
+    var page = Files.readString(ProjectFiles.ROOT.resolve("ARCHITECTURE.md"));
+    int start = page.indexOf("### What wakes an idle server");
+    var section = page.substring(start, page.indexOf("\n#", start));
+    assertThat(
+            CLASSES.get(Activity.class).getAccessesToSelf().stream()
+                .filter(access -> access.getName().matches("begin|stayAwake|note(Demand|Change)"))
+                .map(access -> outermostName(access.getOriginOwner()))
+                .distinct())
+        .hasSizeGreaterThan(20)
+        .filteredOn(name -> !section.contains("`" + name + "`"))
+        .as("classes that 'What wakes an idle server' in ARCHITECTURE.md lacks")
+        .isEmpty();
   }
 
   @Test
@@ -346,9 +389,13 @@ class ModuleDependenciesTest {
             user ->
                 user.getAccessesFromSelf().stream()
                     .anyMatch(access -> isUsed.test(access.getTargetOwner())))
-        .map(user -> user.getName().replaceAll(".*\\.|\\$.*", ""))
+        .map(ModuleDependenciesTest::outermostName)
         .distinct()
         .toList();
+  }
+
+  private static String outermostName(JavaClass type) {
+    return type.getName().replaceAll(".*\\.|\\$.*", "");
   }
 
   private static int layerOf(String module) {
