@@ -252,7 +252,10 @@ public final class Backup implements Worker.Owner, AutoCloseable {
     return status;
   }
 
-  /** Returns the state, or the last known one if the index is offline. */
+  /**
+   * Returns the state, or the last known one if the index is offline. A server must call this
+   * regularly, because the checks and the metrics learn only in this way that there is a backup.
+   */
   public Optional<BackupStatus> knownStatus() {
     try {
       return status();
