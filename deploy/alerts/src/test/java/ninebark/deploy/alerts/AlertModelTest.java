@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
+import ninebark.deploy.status.DiskSubject;
 import ninebark.deploy.status.Finding;
 import ninebark.deploy.status.FindingText;
 import ninebark.gateway.services.admin.AdminJson;
@@ -212,7 +213,7 @@ class AlertModelTest {
   }
 
   private static Finding dead(String disk) {
-    return FindingText.DISK_OFFLINE.with(disk, "server", disk);
+    return FindingText.DISK_OFFLINE.with(new DiskSubject(disk, disk, disk), "server", disk);
   }
 
   private static final class World {
@@ -540,6 +541,7 @@ class AlertModelTest {
                 name,
                 Instant.ofEpochSecond(now),
                 Duration.ofSeconds(now - started));
+        dispatch.incidents.observeDisks(Map.of("d1", "first", "d2", "first"));
         var deliveries = dispatch.run(round, findings, this);
         deliveries.forEach(this::deliver);
         due = now + (deliveries.isEmpty() ? Math.min(HOUR, dispatch.untilDue().toSeconds()) : 0);
