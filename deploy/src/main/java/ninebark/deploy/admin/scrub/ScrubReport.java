@@ -49,15 +49,19 @@ final class ScrubReport {
         && view.disks().stream().anyMatch(disk -> name(disk).indexOf(":/") > 0);
   }
 
-  /** In a cluster, the name of a disk is {@code MACHINE:/PATH}. */
+  /** In a cluster, the name of a disk is {@code MACHINE:/PATH}, once its folder is known. */
+  private static String machine(ScrubView.Disk disk) {
+    int end = name(disk).indexOf(":/");
+    return end < 0 ? name(disk) : name(disk).substring(0, end);
+  }
+
   private String machines() {
     var table =
         new Table("machine", "disks", "data", "scrub pass", "all data read within", "damage");
     view.disks().stream()
         .sorted(NaturalOrder.of(ScrubReport::name))
         .collect(
-            Collectors.groupingBy(
-                disk -> name(disk).split(":/", 2)[0], LinkedHashMap::new, Collectors.toList()))
+            Collectors.groupingBy(ScrubReport::machine, LinkedHashMap::new, Collectors.toList()))
         .forEach(
             (machine, own) -> {
               long damaged = own.stream().mapToLong(ScrubView.Disk::damaged).sum();
