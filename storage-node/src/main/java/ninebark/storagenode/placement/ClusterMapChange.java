@@ -25,11 +25,12 @@ import ninebark.storagenode.StripeKind;
  * change by one position at a time and must keep the position's previous disk, unless that disk has
  * failed.
  *
- * <p>No map may survive less than the data really survives now. So a move must leave its group as
- * tolerant of failed AZs as it was, and its scheme as tolerant of failed nodes, wherever the shards
- * of the moving position are, unless the store shrinks ({@link MoveRule}). The position of a failed
- * disk may go to any disk, even to an AZ that then holds too many shards: its shards are lost, and
- * a shard anywhere is better than none. Handoff disks do not count for the same reason.
+ * <p>No map may survive less than the data really survives now. So a move must leave its group
+ * tolerant of a failed AZ, and its scheme as tolerant of failed AZs and nodes as it was, wherever
+ * the shards of the moving position are, unless the store shrinks ({@link MoveRule}). The position
+ * of a failed disk may go to any disk, even to an AZ that then holds too many shards: its shards
+ * are lost, and a shard anywhere is better than none. Handoff disks do not count for the same
+ * reason.
  */
 public final class ClusterMapChange {
   private ClusterMapChange() {}
@@ -210,7 +211,7 @@ public final class ClusterMapChange {
   }
 
   private static Optional<String> checkMoves(ClusterMap before, ClusterMap after) {
-    var rule = new MoveRule(before);
+    var rule = new MoveRule(before, new SpreadGoals(before));
     for (var newGroup : after.groups()) {
       if (newGroup.moving().isEmpty() || isUnchanged(before, newGroup)) {
         continue;
@@ -218,8 +219,7 @@ public final class ClusterMapChange {
       var oldGroup = before.group(newGroup.id()).orElseThrow();
       var was = GroupSpread.of(after, withFailedDisksReplaced(oldGroup, newGroup, after.failed()));
       var now = GroupSpread.of(after, newGroup);
-      if (!now.isAsGoodAs(was)
-          && !rule.allows(newGroup.scheme(), newGroup.moving().orElseThrow().from(), was, now)) {
+      if (!now.isAsGoodAs(was) && !rule.allows(newGroup.scheme(), was, now)) {
         return Optional.of(
             "%s would tolerate fewer failures: after its move, %s %s"
                 .formatted(

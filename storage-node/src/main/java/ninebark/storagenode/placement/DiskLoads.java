@@ -21,16 +21,17 @@ import ninebark.storagenode.PlacementGroup;
  * in the order of their load.
  *
  * <p>Two unused drives of the same node are equally good for the fault tolerance of a group, and so
- * are two nodes of an AZ that hold none of its shards. So a planner needs to examine only a few
- * {@link #candidates} of each AZ, however many disks the cluster has.
+ * are two nodes of a rack that hold none of its shards. So a planner needs to examine only a few
+ * {@link #candidates} of each rack, however many disks the cluster has.
  *
  * <p>Threads: one.
  */
 final class DiskLoads {
-  /** The disks of one device class in one AZ. */
-  private record Pool(Optional<String> deviceClass, String az) {
+  /** The disks of one device class in one rack, or in all machines of an AZ that name no rack. */
+  private record Pool(Optional<String> deviceClass, String az, String rack) {
     static Pool of(DiskLocation disk) {
-      return new Pool(disk.deviceClass(), disk.az());
+      return new Pool(
+          disk.deviceClass(), disk.az(), disk.rack().equals(disk.node()) ? "" : disk.rack());
     }
   }
 
@@ -59,14 +60,17 @@ final class DiskLoads {
     return order;
   }
 
-  /** Returns by how much one more position raises the disk's square of positions per weight. */
+  /** Returns the positions per weight that a disk would have with one more. */
   double cost(DiskLocation disk) {
-    return (2.0 * positions.getOrDefault(disk.disk(), 0) + 1) / disk.weight();
+    return (positions.getOrDefault(disk.disk(), 0) + 1.0) / disk.weight();
   }
 
-  /** Returns by how much one position fewer lowers the same square. */
+  /**
+   * Returns the positions per weight that a disk has now. A move pays if its target stays below
+   * that, because a group is full with its fullest disk.
+   */
   double relief(DiskLocation disk) {
-    return (2.0 * positions.getOrDefault(disk.disk(), 0) - 1) / disk.weight();
+    return (double) positions.getOrDefault(disk.disk(), 0) / disk.weight();
   }
 
   /** Returns the lowest cost of a disk that may take a position. */
@@ -95,7 +99,7 @@ final class DiskLoads {
   }
 
   /**
-   * Returns the disks among which the best one for a further shard of a group is. For each AZ and
+   * Returns the disks among which the best one for a further shard of a group is. For each rack and
    * device class, those are the least loaded disk on a node without shards of the group, and the
    * less loaded disks on the other nodes.
    *

@@ -7,10 +7,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.placement.SpreadGoal.Level;
 
 /**
  * The failures that a set of placement groups tolerates in the worst case.
@@ -39,7 +41,11 @@ public record FaultTolerance(
    * @param allowedShards the shards of that group that may be lost
    */
   public record DomainTolerance(
-      int survived, String fatalDomain, int fatalShards, int allowedShards) {}
+      int survived, String fatalDomain, int fatalShards, int allowedShards) {
+    private DomainTolerance surviving(int count) {
+      return new DomainTolerance(count, fatalDomain, fatalShards, allowedShards);
+    }
+  }
 
   /**
    * @param topology the locations of all disks of the groups
@@ -97,6 +103,46 @@ public record FaultTolerance(
         Comparator.comparingInt(DomainTolerance::survived)
             .thenComparing(Comparator.comparingInt(DomainTolerance::fatalShards).reversed())
             .thenComparing(DomainTolerance::fatalDomain));
+  }
+
+  /**
+   * Returns what groups survive that have just reached a goal. This must be the tolerance of groups
+   * on the same disks, from which the result takes the figures for drives.
+   */
+  public FaultTolerance at(SpreadGoal goal, FailureDomains topology) {
+    int machines = goal.survivedCount(Level.MACHINE);
+    int spare = goal.scheme().m() - goal.limit(Level.AZ).most();
+    boolean isDriveMachine = topology.dividesSingleDrives();
+    return new FaultTolerance(
+        disks,
+        nodes.surviving(machines),
+        azs.surviving(goal.survivedCount(Level.AZ)),
+        spare,
+        isDriveMachine ? machines : drives,
+        Math.min(spareDrives, isDriveMachine ? Math.min(spare, machines - 1) : spare));
+  }
+
+  /** Returns the failures that both sets of groups tolerate. */
+  public FaultTolerance and(FaultTolerance other) {
+    return new FaultTolerance(
+        worst(List.of(disks, other.disks)),
+        worst(List.of(nodes, other.nodes)),
+        worst(List.of(azs, other.azs)),
+        Math.min(spareShards, other.spareShards),
+        Math.min(drives, other.drives),
+        Math.min(spareDrives, other.spareDrives));
+  }
+
+  /**
+   * Returns how many failure domains may fail while a majority of some voters is left.
+   *
+   * @param domains the domain of each voter
+   */
+  public static int survivedByMajority(List<String> domains) {
+    var counts = domains.stream().collect(Collectors.groupingBy(one -> one, Collectors.counting()));
+    return ShardCounts.survived(
+        counts.values().stream().mapToInt(Long::intValue).sorted().toArray(),
+        (domains.size() - 1) / 2);
   }
 
   /** Returns the tolerance of a store whose index or keys survive only so many failed drives. */

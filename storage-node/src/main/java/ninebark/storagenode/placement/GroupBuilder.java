@@ -7,19 +7,27 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.placement.SpreadGoal.Level;
 
 /**
  * Creates the groups of {@link Placement}, choosing one disk after the other.
+ *
+ * <p>Each position goes to the least loaded disk that keeps the group within its {@link
+ * SpreadGoal}. An early choice may use up an extra shard that a later one needs, so a group that
+ * has missed the goal exchanges disks until it reaches it.
  *
  * <p>In a small store, all disks are compared for each position. In a large cluster that would take
  * time in proportion to the square of its disks, so only a few of the least loaded disks of each AZ
@@ -47,8 +55,7 @@ final class GroupBuilder {
       BY_LOAD.thenComparingInt(disk -> disk.turn).thenComparing(disk -> disk.place.disk().value());
 
   private static final Comparator<Disk> BEST_FIRST =
-      BY_DRIVE
-          .thenComparing(BY_LOAD)
+      BY_LOAD
           .thenComparingInt(disk -> disk.rack.chosen)
           .thenComparingLong(disk -> disk.overlap)
           .thenComparingInt(disk -> disk.tieBreaker);
@@ -58,6 +65,17 @@ final class GroupBuilder {
    */
   private static final class Domain {
     int chosen;
+
+    final Pool pool;
+
+    Domain(Pool pool) {
+      this.pool = pool;
+    }
+  }
+
+  /** The domains that share extra shards, with those that the group has left. */
+  private static final class Pool {
+    int extraLeft;
   }
 
   private static final class Disk {
@@ -66,7 +84,14 @@ final class GroupBuilder {
     final Domain rack;
     final Domain node;
     final Domain drive;
+
+    /** Its AZ, rack and node, in the order of {@link Level}. */
+    final Domain[] domains;
+
     final List<List<Disk>> groups = new ArrayList<>();
+
+    /** The positions that a new disk is about to get by rebalancing. */
+    double expected;
 
     /** The place among equally loaded disks of a large cluster. */
     int turn;
@@ -86,10 +111,11 @@ final class GroupBuilder {
       this.rack = rack;
       this.node = node;
       this.drive = drive;
+      domains = new Domain[] {az, rack, node};
     }
 
     double load() {
-      return (groups.size() + 1.0) / place.weight();
+      return (groups.size() + expected + 1) / place.weight();
     }
   }
 
@@ -103,31 +129,48 @@ final class GroupBuilder {
   private final FailureDomains topology;
   private final Scheme scheme;
   private final Random random;
-  private final int azCap;
-
-  /** The number of AZs that must hold {@link #azCap} shards of a group; the others hold fewer. */
-  private final int fullAzs;
-
-  private final int nodeCap;
+  private final SpreadGoal goal;
+  private final Comparator<Disk> bestFirst;
   private long comparisonCount;
 
+  /** Returns a builder for a goal. A single server spreads its groups as widely as possible. */
+  static GroupBuilder of(FailureDomains topology, SpreadGoal goal, long seed) {
+    return new GroupBuilder(
+        topology, goal.scheme(), Optional.of(goal).filter(_ -> !topology.isSingleServer()), seed);
+  }
+
+  /** Creates a builder that spreads groups as widely as the number of disks allows. */
   GroupBuilder(FailureDomains topology, Scheme scheme, long seed) {
+    this(topology, scheme, Optional.empty(), seed);
+  }
+
+  private GroupBuilder(
+      FailureDomains topology, Scheme scheme, Optional<SpreadGoal> wanted, long seed) {
     this.topology = topology;
     this.scheme = scheme;
     random = new Random(seed);
     var sorted = new ArrayList<>(topology.folders());
     sorted.replaceAll(topology::forPlacement);
     sorted.sort(Comparator.comparing(location -> location.disk().value()));
-    Map<List<String>, Domain> domains = new HashMap<>();
+    Map<List<Object>, Pool> pools = new HashMap<>();
+    Map<List<Object>, Domain> known = new HashMap<>();
+    Map<String, Domain> drives = new HashMap<>();
+    BiFunction<Level, DiskLocation, Domain> domains =
+        (level, place) ->
+            known.computeIfAbsent(
+                List.of(level, place.az(), level.domain.apply(place)),
+                _ ->
+                    new Domain(
+                        pools.computeIfAbsent(
+                            List.of(level, level.pool(place.az())), _ -> new Pool())));
     for (var place : sorted) {
       var disk =
           new Disk(
               place,
-              domains.computeIfAbsent(List.of(place.az()), _ -> new Domain()),
-              domains.computeIfAbsent(List.of(place.az(), "rack", place.rack()), _ -> new Domain()),
-              domains.computeIfAbsent(List.of(place.az(), "node", place.node()), _ -> new Domain()),
-              domains.computeIfAbsent(
-                  List.of("drive", topology.driveName(place)), _ -> new Domain()));
+              domains.apply(Level.AZ, place),
+              domains.apply(Level.RACK, place),
+              domains.apply(Level.MACHINE, place),
+              drives.computeIfAbsent(topology.driveName(place), _ -> new Domain(new Pool())));
       disks.add(disk);
       byId.put(place.disk(), disk);
       disksByAzAndNode
@@ -138,22 +181,30 @@ final class GroupBuilder {
         waiting.computeIfAbsent(place.az(), _ -> new TreeSet<>(WAITING_ORDER)).add(disk);
       }
     }
-    azCap = smallestAzCap();
-    nodeCap = smallestNodeCap();
-    fullAzs = scheme.n() - maxShards(azCap - 1, nodeCap);
+    goal = wanted.orElseGet(this::widest);
+    // If each machine has one drive, the goal for machines is also that for drives.
+    bestFirst =
+        wanted.isPresent() && topology.dividesSingleDrives()
+            ? BEST_FIRST
+            : BY_DRIVE.thenComparing(BEST_FIRST);
+  }
+
+  private SpreadGoal widest() {
+    int azCap = smallestAzCap();
+    int nodeCap = 1;
+    while (maxShards(azCap, nodeCap) < scheme.n()) {
+      nodeCap++;
+    }
+    // Only so many AZs must hold the most shards; the others hold one fewer.
+    int fullAzs = scheme.n() - maxShards(azCap - 1, nodeCap);
+    return SpreadGoal.none(scheme)
+        .with(Level.AZ, new SpreadGoal.Limit(azCap - 1, Map.of(Level.AZ.pool(""), fullAzs), azCap))
+        .with(Level.MACHINE, SpreadGoal.Limit.of(nodeCap));
   }
 
   private int smallestAzCap() {
     int cap = Math.ceilDiv(scheme.n(), disksByAzAndNode.size());
     while (maxShards(cap, scheme.n()) < scheme.n()) {
-      cap++;
-    }
-    return cap;
-  }
-
-  private int smallestNodeCap() {
-    int cap = 1;
-    while (maxShards(azCap, cap) < scheme.n()) {
       cap++;
     }
     return cap;
@@ -177,13 +228,28 @@ final class GroupBuilder {
     for (int index = 0; index < count; index++) {
       var chosen = chooseGroup();
       count(chosen);
-      // Shard 0 and the parity shards of short stripes are written most often, so each disk
-      // should have each position equally often.
-      Collections.shuffle(chosen, random);
+      assignPositions(chosen);
       var holders = chosen.stream().map(disk -> disk.place.disk()).toList();
       groups.add(new PlacementGroup(new GroupId(firstId + index), scheme, holders));
     }
     return groups;
+  }
+
+  /**
+   * Shard 0 and the parity shards of short stripes are written most often, so each disk should have
+   * each position equally often. In a cluster, the AZs take turns at the positions. Many groups
+   * then have the same AZ at each position, and a stripe can move between them without leaving an
+   * AZ.
+   */
+  private void assignPositions(List<Disk> chosen) {
+    Collections.shuffle(chosen, random);
+    if (!topology.isSingleServer()) {
+      Map<Domain, Integer> counts = new HashMap<>();
+      Map<Disk, Integer> turns = new HashMap<>();
+      chosen.forEach(disk -> turns.put(disk, counts.merge(disk.az, 1, Integer::sum)));
+      chosen.sort(Comparator.<Disk>comparingInt(turns::get).thenComparing(disk -> disk.place.az()));
+      Collections.rotate(chosen, random.nextInt(chosen.size()));
+    }
   }
 
   /** Returns the number of disks that were examined for positions, as a measure of the work. */
@@ -191,30 +257,62 @@ final class GroupBuilder {
     return comparisonCount;
   }
 
-  /** Includes an existing group in the load of its disks. */
-  void addExisting(PlacementGroup group) {
-    count(group.disks().stream().filter(byId::containsKey).map(byId::get).toList());
-  }
-
-  private void count(List<Disk> holders) {
-    for (var disk : holders) {
-      if (waiting.isEmpty()) {
-        disk.groups.add(holders);
-      } else {
-        var queue = waiting.get(disk.place.az());
-        queue.remove(disk);
-        disk.groups.add(holders);
-        disk.turn = random.nextInt();
-        queue.add(disk);
+  /**
+   * Includes existing groups in the load of their disks.
+   *
+   * <p>The new disks of a single server are the least loaded then, so they get the further groups.
+   * Those of a cluster count as if they had their share already. Otherwise empty groups would take
+   * the positions that should bring them data, and the data would have to follow stripe by stripe,
+   * although most shards of those stripes would only move between old disks.
+   */
+  void addExisting(List<PlacementGroup> groups) {
+    for (var group : groups) {
+      count(group.disks().stream().filter(byId::containsKey).map(byId::get).toList());
+    }
+    if (topology.isSingleServer()) {
+      return;
+    }
+    var used = disks.stream().filter(disk -> !disk.groups.isEmpty()).toList();
+    var byAz = used.stream().collect(Collectors.groupingBy(disk -> disk.az));
+    Map<Domain, Double> loads = new HashMap<>();
+    for (var disk : disks) {
+      if (disk.groups.isEmpty() && !used.isEmpty()) {
+        double load = loads.computeIfAbsent(disk.az, az -> meanLoad(byAz.getOrDefault(az, used)));
+        change(
+            disk, () -> disk.expected = (double) Math.round(load * (double) disk.place.weight()));
       }
     }
   }
 
-  /** Returns disks from which a group can be built, whichever of them are chosen first. */
+  private static double meanLoad(List<Disk> some) {
+    return some.stream().mapToDouble(disk -> disk.groups.size()).sum()
+        / some.stream().mapToDouble(disk -> (double) disk.place.weight()).sum();
+  }
+
+  private void count(List<Disk> holders) {
+    holders.forEach(disk -> change(disk, () -> disk.groups.add(holders)));
+  }
+
+  /** The order depends on the load, so a disk must be out of its queue while its load changes. */
+  private void change(Disk disk, Runnable ofLoad) {
+    if (waiting.isEmpty()) {
+      ofLoad.run();
+    } else {
+      var queue = waiting.get(disk.place.az());
+      queue.remove(disk);
+      ofLoad.run();
+      disk.turn = random.nextInt();
+      queue.add(disk);
+    }
+  }
+
+  /** Returns the least loaded disks, of which a group can nearly always be built. */
   private List<Disk> candidates() {
     if (waiting.isEmpty()) {
       return new ArrayList<>(disks);
     }
+    int azCap = goal.limit(Level.AZ).most();
+    int nodeCap = goal.limit(Level.MACHINE).most();
     var found = new ArrayList<Disk>();
     var queues =
         waiting.values().stream()
@@ -245,12 +343,15 @@ final class GroupBuilder {
    * then leave only drives that have a shard already, so other orders are tried.
    */
   private List<Disk> chooseGroup() {
-    var best = chooseGroup(BEST_FIRST);
+    var best = chooseGroup(candidates(), bestFirst);
+    if (gap(best) > 0 && !waiting.isEmpty()) {
+      best = chooseGroup(new ArrayList<>(disks), bestFirst);
+    }
     if (topology.isSingleServer()
         && topology.hasSharedDrives()
         && !topology.dividesSingleDrives()) {
       for (int attempt = 0; attempt < ATTEMPTS && sharedPairs(best) > 0; attempt++) {
-        var other = chooseGroup(BY_DRIVE.thenComparingInt(disk -> disk.tieBreaker));
+        var other = chooseGroup(candidates(), BY_DRIVE.thenComparingInt(disk -> disk.tieBreaker));
         best = sharedPairs(other) < sharedPairs(best) ? other : best;
       }
     }
@@ -258,40 +359,78 @@ final class GroupBuilder {
   }
 
   private int sharedPairs(List<Disk> group) {
-    return ShardCounts.of(group.stream().map(disk -> disk.place).toList(), topology::driveName)
-        .pairs();
+    return ShardCounts.of(places(group), topology::driveName).pairs();
   }
 
-  private List<Disk> chooseGroup(Comparator<Disk> order) {
-    var candidates = candidates();
+  private int gap(List<Disk> group) {
+    return goal.gap(places(group));
+  }
+
+  private static List<DiskLocation> places(List<Disk> group) {
+    return group.stream().map(disk -> disk.place).toList();
+  }
+
+  private List<Disk> chooseGroup(List<Disk> candidates, Comparator<Disk> order) {
     for (var disk : candidates) {
       disk.tieBreaker = random.nextInt();
       disk.overlap = 0;
-      disk.az.chosen = 0;
-      disk.rack.chosen = 0;
-      disk.node.chosen = 0;
+      for (var level : Level.values()) {
+        var domain = disk.domains[level.ordinal()];
+        domain.chosen = 0;
+        domain.pool.extraLeft = goal.limit(level).extra(level.pool(disk.place.az()));
+      }
       disk.drive.chosen = 0;
     }
     List<Disk> chosen = new ArrayList<>();
-    int azsAtCap = 0;
+    var withinGoalFirst = Comparator.comparingInt(this::gapWith).thenComparing(order);
     while (chosen.size() < scheme.n()) {
-      int mostInAz = azsAtCap < fullAzs ? azCap : azCap - 1;
       comparisonCount += candidates.size();
-      var best =
-          candidates.stream()
-              .filter(disk -> disk.az.chosen < mostInAz && disk.node.chosen < nodeCap)
-              .min(order)
-              .orElseThrow();
+      var best = Collections.min(candidates, withinGoalFirst);
       candidates.remove(best);
       chosen.add(best);
-      best.rack.chosen++;
-      best.node.chosen++;
       best.drive.chosen++;
-      best.az.chosen++;
-      azsAtCap += best.az.chosen == azCap ? 1 : 0;
+      for (var level : Level.values()) {
+        var domain = best.domains[level.ordinal()];
+        domain.pool.extraLeft -= ++domain.chosen > goal.limit(level).each() ? 1 : 0;
+      }
       addOverlap(best);
     }
+    boolean isImproved = true;
+    while (isImproved && gap(chosen) > 0) {
+      isImproved = exchangeOne(chosen, candidates);
+    }
     return chosen;
+  }
+
+  /** Returns by how much a further shard on this disk would miss the goal. */
+  private int gapWith(Disk disk) {
+    int gap = 0;
+    for (int level = 0; level < disk.domains.length; level++) {
+      var limit = goal.limits().get(level);
+      var domain = disk.domains[level];
+      int allowed = domain.pool.extraLeft > 0 ? limit.most() : limit.each();
+      gap = gap * SpreadGoal.LEVEL_WEIGHT + (domain.chosen < allowed ? 0 : 1);
+    }
+    return gap;
+  }
+
+  /** Returns false if no other disk brings the group closer to its goal. */
+  private boolean exchangeOne(List<Disk> chosen, List<Disk> others) {
+    int gap = gap(chosen);
+    others.sort(BY_LOAD);
+    chosen.sort(BY_LOAD.reversed());
+    for (int other = 0; other < others.size(); other++) {
+      for (int at = 0; at < chosen.size(); at++) {
+        var was = chosen.set(at, others.get(other));
+        comparisonCount++;
+        if (gap(chosen) < gap) {
+          others.set(other, was);
+          return true;
+        }
+        chosen.set(at, was);
+      }
+    }
+    return false;
   }
 
   private static void addOverlap(Disk chosen) {

@@ -9,6 +9,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.placement.SpreadGoal.Level;
 
 /**
  * The spread of one placement group over AZs, nodes and physical drives. Planners compare groups by
@@ -25,8 +26,11 @@ import ninebark.storagenode.PlacementGroup;
  * @param nodes the number of nodes of which any may fail together
  * @param drives the same for physical drives
  * @param sharedPairs the pairs of shards that share a drive although their machine has several
+ * @param gap the distance from a {@link SpreadGoal}; 0 unless the spread is {@linkplain #toward
+ *     measured against one}
  */
-record GroupSpread(int azs, int azExcess, int spareExcess, int nodes, int drives, int sharedPairs) {
+record GroupSpread(
+    int azs, int azExcess, int spareExcess, int nodes, int drives, int sharedPairs, int gap) {
   /** Sorts the better spread over AZs last. */
   private static final Comparator<GroupSpread> BY_AZS =
       Comparator.comparingInt(GroupSpread::azs)
@@ -36,6 +40,7 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes, int drives
   /** Sorts the better spread last. AZs matter more than nodes. */
   static final Comparator<GroupSpread> BY_SURVIVAL =
       BY_AZS
+          .thenComparingInt(one -> -one.gap)
           .thenComparingInt(GroupSpread::nodes)
           .thenComparingInt(GroupSpread::drives)
           .thenComparingInt(one -> -one.sharedPairs);
@@ -52,13 +57,33 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes, int drives
 
   /** Returns the spread that a group has with another disk at one position. */
   static GroupSpread with(ClusterMap map, PlacementGroup group, int shard, DiskId disk) {
-    var disks = new ArrayList<>(group.disks());
-    disks.set(shard, disk);
-    return of(map, places(map, disks), group.scheme().m());
+    return of(map, places(map, group, shard, disk), group.scheme().m());
   }
 
-  /** Returns the spread that a new group would get on some disks; empty if they are too few. */
-  static Optional<GroupSpread> ofNewGroup(ClusterMap map, List<DiskLocation> disks, Scheme scheme) {
+  /**
+   * Returns the spread of a group on these disks as planners compare it. Surviving more than the
+   * goal is no advantage, or small machines would get a shard of every group.
+   */
+  static GroupSpread toward(SpreadGoal goal, ClusterMap map, List<DiskLocation> places) {
+    return of(map, places, goal.scheme().m()).upTo(goal, map, goal.gap(forPlacement(map, places)));
+  }
+
+  /** Returns this spread without the failures that it survives beyond a goal. */
+  GroupSpread upTo(SpreadGoal goal, ClusterMap map, int gapToGoal) {
+    var tree = map.domains();
+    int machines = goal.survivedCount(Level.MACHINE);
+    return new GroupSpread(
+        Math.min(azs, goal.survivedCount(Level.AZ)),
+        azExcess,
+        spareExcess,
+        Math.min(nodes, machines),
+        tree.dividesSingleDrives() && !tree.isSingleServer() ? Math.min(drives, machines) : drives,
+        sharedPairs,
+        gapToGoal);
+  }
+
+  /** Returns the widest spread that the number of some disks allows; empty if they are too few. */
+  static Optional<GroupSpread> widest(ClusterMap map, List<DiskLocation> disks, Scheme scheme) {
     return Placement.place(map.domains().with(disks), scheme, 1, 0, 0, Placement.Demand.NOTHING)
             instanceof Placement.Result.Placed(var placed, _)
         ? Optional.of(of(map, placed.getFirst()))
@@ -73,10 +98,22 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes, int drives
     return places;
   }
 
+  /** Returns the disks that a group has with another disk at one position. */
+  static List<DiskLocation> places(ClusterMap map, PlacementGroup group, int shard, DiskId disk) {
+    var places = places(map, group.disks());
+    places.set(shard, map.location(disk).orElseThrow());
+    return places;
+  }
+
+  static List<DiskLocation> forPlacement(ClusterMap map, List<DiskLocation> folders) {
+    var places = new ArrayList<>(folders);
+    places.replaceAll(map.domains()::forPlacement);
+    return places;
+  }
+
   private static GroupSpread of(ClusterMap map, List<DiskLocation> folders, int parityShards) {
     var tree = map.domains();
-    var places = new ArrayList<>(folders);
-    places.replaceAll(tree::forPlacement);
+    var places = forPlacement(map, folders);
     int drives = parityShards;
     int sharedPairs = 0;
     if (tree.hasSharedDrives()) {
@@ -92,7 +129,8 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes, int drives
         map.keepsSpare() ? perAz.excess(parityShards - 1) : 0,
         ShardCounts.of(places, DiskLocation::node).survived(parityShards),
         drives,
-        sharedPairs);
+        sharedPairs,
+        0);
   }
 
   /** Returns the worse value of each measure. */
@@ -103,7 +141,8 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes, int drives
         Math.max(spareExcess, other.spareExcess),
         Math.min(nodes, other.nodes),
         Math.min(drives, other.drives),
-        Math.max(sharedPairs, other.sharedPairs));
+        Math.max(sharedPairs, other.sharedPairs),
+        Math.max(gap, other.gap));
   }
 
   boolean isWorseOverAzsThan(GroupSpread other) {
@@ -116,14 +155,14 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes, int drives
   }
 
   /**
-   * Returns true if a move may give a group this spread. The group must survive as many AZs as
-   * before and keep its spare shard.
+   * Returns true if a move may give a group this spread. A group that survives an AZ must still do
+   * so, and must keep its spare shard.
    *
-   * @param least the nodes and drives that the weakest group of the scheme survives, which is all
-   *     that the scheme promises
+   * @param least the AZs, nodes and drives that the weakest group of the scheme survives, which is
+   *     all that the scheme promises
    */
   boolean mayFollow(GroupSpread before, GroupSpread least) {
-    return azs >= before.azs
+    return azs >= Math.min(before.azs, Math.max(1, least.azs))
         && (spareExcess == 0 || before.spareExcess > 0)
         && nodes >= Math.min(before.nodes, least.nodes)
         && drives >= Math.min(before.drives, least.drives);

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -21,19 +22,20 @@ import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
 
 /**
- * Chooses the next positions to move: first those of draining disks, then those that let a group
- * survive more failures, and last those that even out the load of the disks.
+ * Chooses the next positions to move: first those of draining disks, then those that bring a group
+ * closer to its {@link SpreadGoal}, and last those that even out the load of the disks. Of equally
+ * useful moves, it takes one that stays within an AZ.
  *
  * <p>The moves come to an end, because a move of the second kind improves the {@link GroupSpread}
- * of its group, and a move of the third kind does not worsen it and lowers the sum of the squares
- * of positions per weight.
+ * of its group, and a move of the third kind does not worsen it and leaves its target less loaded
+ * than its source was.
  *
  * <p>Threads: one.
  */
 final class MovePlanner {
   /** A disk that could take a position, and the spread of the group with it. */
   private record Target(
-      PlacementGroup group, int shard, DiskLocation to, GroupSpread spread, long shardsOnNode) {}
+      PlacementGroup group, int shard, DiskLocation from, DiskLocation to, GroupSpread spread) {}
 
   /** A small drive must not get a shard of every group merely because it is another drive. */
   private static final int MAX_OVERLOAD = 2;
@@ -42,6 +44,15 @@ final class MovePlanner {
   private final List<DiskLocation> targets;
   private final Map<GroupId, PlacementGroup> groups = new LinkedHashMap<>();
   private final Map<Scheme, DiskLoads> loads = new HashMap<>();
+  private final Map<Scheme, Predicate<DiskLocation>> reachable = new HashMap<>();
+
+  /** The groups that this plan has given to each disk. */
+  private final Map<DiskId, List<PlacementGroup>> received = new HashMap<>();
+
+  /** The place of each group among those of its scheme, the oldest first. */
+  private final Map<GroupId, Integer> ages = new HashMap<>();
+
+  private final SpreadGoals goals;
   private final MoveRule rule;
 
   /** Empty while moves are planned as if every disk had room. */
@@ -57,12 +68,17 @@ final class MovePlanner {
   MovePlanner(ClusterMap map, Predicate<DiskId> usable, int limit) {
     this.map = map;
     left = limit;
-    rule = new MoveRule(map);
+    goals = new SpreadGoals(map);
+    rule = new MoveRule(map, goals);
     targets =
         map.disks().stream()
             .filter(disk -> Relocation.isAssignable(map, disk.disk()) && usable.test(disk.disk()))
             .toList();
-    map.groups().forEach(group -> groups.put(group.id(), group));
+    Map<Scheme, Integer> counts = new HashMap<>();
+    for (var group : map.groups()) {
+      groups.put(group.id(), group);
+      ages.put(group.id(), counts.merge(group.scheme(), 1, Integer::sum));
+    }
   }
 
   /** Returns all groups, with the moves that were planned. */
@@ -85,11 +101,12 @@ final class MovePlanner {
       for (int shard = 0; shard < group.disks().size() && mayMove(group.id()); shard++) {
         var from = group.disks().get(shard);
         if (map.draining().contains(from) && !map.failed().contains(from)) {
-          var now = GroupSpread.of(map, group);
+          var now = spread(group);
           targets(group, shard, _ -> true).stream()
-              .filter(target -> mayFollow(target, now))
+              .filter(this::mayFollow)
               .min(
                   Comparator.comparing((Target target) -> !target.spread.isAsGoodAs(now))
+                      .thenComparingInt(target -> target.spread.gap())
                       .thenComparing(Target::to, loads(group.scheme()).order()))
               .ifPresent(this::begin);
         }
@@ -99,22 +116,21 @@ final class MovePlanner {
   }
 
   /**
-   * Begins moves in groups that survive less than the disks allow, the weakest first. Such groups
-   * remain after other nodes or AZs have taken the shards of a failed one.
+   * Begins moves in groups that have not reached their goal, the weakest first. Such groups remain
+   * after machines have joined, and after other nodes or AZs have taken the shards of a failed one.
    */
   MovePlanner spread() {
     Map<GroupId, GroupSpread> weak = new LinkedHashMap<>();
     for (var peers : left > 0 ? Relocation.similarGroups(map) : List.<List<PlacementGroup>>of()) {
-      var spreads = peers.stream().map(group -> GroupSpread.of(map, group)).toList();
-      var best = spreads.stream().max(GroupSpread.BY_SURVIVAL).orElseThrow();
-      var possible = possibleSpread(peers.getFirst()).orElse(best);
-      for (int at = 0; at < peers.size(); at++) {
-        var now = spreads.get(at);
-        if (now.azs() < possible.azs()
-            || (now.spareExcess() > 0 && possible.spareExcess() == 0)
-            || (now.sharedPairs() > 0 && now.drives() < possible.drives())
-            || (now.azs() == best.azs() && now.nodes() < best.nodes())) {
-          weak.put(peers.get(at).id(), now);
+      var disks = Relocation.suitableDisks(map, map.disks(), peers.getFirst());
+      var widest = GroupSpread.widest(map, disks, peers.getFirst().scheme());
+      int mostDrives = widest.map(GroupSpread::drives).orElse(0);
+      for (var group : peers) {
+        var now = spread(group);
+        var places = GroupSpread.forPlacement(map, GroupSpread.places(map, group.disks()));
+        if ((now.gap() > 0 && !goals.of(group).isCloseEnough(places))
+            || (now.sharedPairs() > 0 && now.drives() < mostDrives)) {
+          weak.put(group.id(), now);
         }
       }
     }
@@ -128,32 +144,24 @@ final class MovePlanner {
     return this;
   }
 
-  /** Returns the spread that a new group like the given one would get. */
-  private Optional<GroupSpread> possibleSpread(PlacementGroup like) {
-    var disks = Relocation.suitableDisks(map, map.disks(), like);
-    return GroupSpread.ofNewGroup(map, disks, like.scheme());
-  }
-
   private Optional<Target> betterSpread(PlacementGroup group, GroupSpread now) {
-    var places = GroupSpread.places(map, group.disks());
     var disks = loads(group.scheme());
-    return IntStream.range(0, places.size())
+    return IntStream.range(0, group.disks().size())
         .filter(shard -> !map.failed().contains(group.disks().get(shard)))
         .boxed()
-        .flatMap(shard -> targets(group, shard, _ -> true).stream())
+        .flatMap(shard -> targets(group, shard, reachable(group.scheme())).stream())
         .filter(target -> GroupSpread.BY_SURVIVAL.compare(target.spread, now) > 0)
         .filter(
             target ->
-                now.isWorseOverAzsThan(target.spread)
-                    || target.spread.nodes() > now.nodes()
-                    || disks.cost(target.to) <= MAX_OVERLOAD * disks.cost(source(target)))
+                target.spread.gap() < now.gap()
+                    || disks.cost(target.to) <= MAX_OVERLOAD * disks.cost(target.from))
         .filter(target -> room.isEmpty() || room.get().fits(target.to.disk(), group.scheme()))
-        .filter(target -> mayFollow(target, now))
+        .filter(this::mayFollow)
         .min(
             Comparator.comparing(Target::spread, GroupSpread.BY_SURVIVAL.reversed())
-                .thenComparingLong(
-                    target -> target.shardsOnNode - onNode(places, places.get(target.shard)))
-                .thenComparingDouble(target -> -gain(target))
+                .thenComparing(target -> !isGain(disks.relief(target.from), disks.cost(target.to)))
+                .thenComparing(this::leavesAz)
+                .thenComparingDouble(target -> disks.cost(target.to) - disks.relief(target.from))
                 .thenComparing(Target::to, disks.order()));
   }
 
@@ -175,46 +183,70 @@ final class MovePlanner {
               .toList();
       // A disk that has given a position away may give another after the others had their turn.
       var waiting = new ArrayDeque<>(sources);
+      Optional<DiskLocation> emptiest = Optional.empty();
       while (left > 0 && !waiting.isEmpty()) {
         var from = waiting.removeFirst();
-        if (isGain(disks.relief(from), disks.leastCost())) {
-          var move = largestGain(scheme, from);
-          move.ifPresent(this::begin);
-          move.ifPresent(_ -> waiting.addLast(from));
+        // While a much emptier disk is being filled, moves between the others would be in vain.
+        double mostCost =
+            emptiest.map(to -> (disks.relief(from) + disks.cost(to)) / 2).orElse(Double.MAX_VALUE);
+        if (isGain(disks.relief(from), disks.leastCost())
+            && largestGain(scheme, from, mostCost).orElse(null) instanceof Target move) {
+          begin(move);
+          waiting.addLast(from);
+          emptiest = Stream.concat(emptiest.stream(), Stream.of(move.to)).min(disks.order());
         }
       }
     }
     return this;
   }
 
-  private Optional<Target> largestGain(Scheme scheme, DiskLocation from) {
+  private Optional<Target> largestGain(Scheme scheme, DiskLocation from, double mostCost) {
     var disks = loads(scheme);
     var found = new ArrayList<Target>();
     for (var group : map.groupsUsing(from.disk())) {
       if (group.scheme().equals(scheme) && mayMove(group.id())) {
-        var now = GroupSpread.of(map, group);
+        var now = spread(group);
         int shard = group.disks().indexOf(from.disk());
+        Predicate<DiskLocation> isEmptier =
+            to -> isGain(disks.relief(from), disks.cost(to)) && disks.cost(to) <= mostCost;
         // A move that worsened the spread would be undone by the next one, without end.
-        targets(group, shard, to -> isGain(disks.relief(from), disks.cost(to))).stream()
+        targets(group, shard, isEmptier.and(reachable(scheme))).stream()
             .filter(target -> target.spread.isAsGoodAs(now))
             .forEach(found::add);
       }
     }
-    return found.stream().min(Comparator.comparing(Target::to, disks.order()));
+    return found.stream()
+        .sorted(
+            Comparator.comparing(this::leavesAz)
+                .thenComparing(Target::to, disks.order())
+                .thenComparingInt(target -> -differenceInAge(target)))
+        .filter(this::mayFollow)
+        .findFirst();
+  }
+
+  /**
+   * Returns how much the age of a group differs from those that its target has. Older groups hold
+   * more data, so a new disk gets its share of the data only with groups of all ages.
+   */
+  private int differenceInAge(Target target) {
+    var disk = target.to.disk();
+    int age = ages.get(target.group.id());
+    return Stream.of(map.groupsUsing(disk), received.getOrDefault(disk, List.of()))
+        .flatMap(List::stream)
+        .filter(other -> other.scheme().equals(target.group.scheme()))
+        .mapToInt(other -> Math.abs(ages.get(other.id()) - age))
+        .min()
+        .orElse(0);
+  }
+
+  /** The AZs of a single server are only names. */
+  private boolean leavesAz(Target target) {
+    return !target.from.az().equals(target.to.az()) && !map.domains().isSingleServer();
   }
 
   /** Weights are sizes in bytes; a gain from rounding is none. */
   private static boolean isGain(double relief, double cost) {
     return relief - cost > Math.abs(relief) * 1e-6;
-  }
-
-  private double gain(Target target) {
-    var disks = loads(target.group.scheme());
-    return disks.relief(source(target)) - disks.cost(target.to);
-  }
-
-  private DiskLocation source(Target target) {
-    return map.location(target.group.disks().get(target.shard)).orElseThrow();
   }
 
   /**
@@ -233,28 +265,36 @@ final class MovePlanner {
     return left > 0 && groups.get(id).isStable();
   }
 
-  private boolean mayFollow(Target target, GroupSpread now) {
-    return rule.allows(target.group.scheme(), source(target).disk(), now, target.spread);
+  private boolean mayFollow(Target target) {
+    return rule.allows(
+        target.group.scheme(),
+        GroupSpread.of(map, target.group),
+        GroupSpread.with(map, target.group, target.shard, target.to.disk()));
+  }
+
+  private GroupSpread spread(PlacementGroup group) {
+    return GroupSpread.toward(goals.of(group), map, GroupSpread.places(map, group.disks()));
+  }
+
+  private Predicate<DiskLocation> reachable(Scheme scheme) {
+    return reachable.computeIfAbsent(scheme, _ -> SpreadGoals.reachable(map, scheme));
   }
 
   /** Returns the disks worth examining. A group stays on the device class of its disks. */
   private List<Target> targets(PlacementGroup group, int shard, Predicate<DiskLocation> wanted) {
     var others = GroupSpread.places(map, group.disks());
     var from = others.remove(shard);
+    var goal = goals.of(group);
     var found = new ArrayList<Target>();
     for (var to :
         loads(group.scheme())
             .candidates(others, from.deviceClass()::equals, disk -> !group.uses(disk))) {
       if (wanted.test(to)) {
-        var spread = GroupSpread.with(map, group, shard, to.disk());
-        found.add(new Target(group, shard, to, spread, onNode(others, to)));
+        var places = GroupSpread.places(map, group, shard, to.disk());
+        found.add(new Target(group, shard, from, to, GroupSpread.toward(goal, map, places)));
       }
     }
     return found;
-  }
-
-  private static long onNode(List<DiskLocation> places, DiskLocation disk) {
-    return places.stream().filter(place -> place.node().equals(disk.node())).count();
   }
 
   private DiskLoads loads(Scheme scheme) {
@@ -264,8 +304,9 @@ final class MovePlanner {
 
   private void begin(Target target) {
     var disks = loads(target.group.scheme());
-    disks.add(source(target), -1);
+    disks.add(target.from, -1);
     disks.add(target.to, 1);
+    received.computeIfAbsent(target.to.disk(), _ -> new ArrayList<>()).add(target.group);
     room.ifPresent(known -> known.promise(target.to.disk(), target.group.scheme()));
     groups.put(target.group.id(), target.group.withMove(target.shard, target.to.disk()));
     left--;

@@ -9,15 +9,16 @@ import ninebark.storagenode.PlacementGroup;
 /**
  * Creates placement groups for a topology.
  *
- * <p>No two shards of a group share a disk. An AZ holds at most {@code ceil(n / AZs)} shards, and
- * no more AZs than necessary hold that many: 14 shards are spread over four AZs as 4, 4, 3, 3. A
- * node holds as few shards as that allows, one if there are enough nodes. Within these limits, a
- * physical drive holds as few shards as possible. Racks are spread where there is a choice. Disks
- * are used in proportion to their weight; among equal disks, those that share the fewest groups are
- * preferred. The result is deterministic.
+ * <p>No two shards of a group share a disk. The groups of a cluster are spread as their {@link
+ * SpreadGoal} says, which considers the sizes of the machines. Those of a single server are spread
+ * as widely as the number of disks allows, and so are the samples that show what a cluster could
+ * survive. An AZ then holds at most {@code ceil(n / AZs)} shards, and no more AZs than necessary
+ * hold that many: 14 shards are spread over four AZs as 4, 4, 3, 3. A node holds as few shards as
+ * that allows, one if there are enough nodes.
  *
- * <p>All groups of a scheme have the same numbers of shards in their AZs, so a single group shows
- * how many AZs any number of them would survive.
+ * <p>Within these limits, a physical drive holds as few shards as possible. Disks are used in
+ * proportion to their weight; among equal disks, those that share the fewest groups are preferred.
+ * The result is deterministic.
  */
 public final class Placement {
   /** The number of groups that use a disk: see {@link #defaultGroupCount}. */
@@ -66,6 +67,8 @@ public final class Placement {
   }
 
   /**
+   * Places groups as widely as the number of disks allows.
+   *
    * @param firstId the number of the first group; the others follow
    * @param seed chooses between equally good disks
    */
@@ -88,24 +91,13 @@ public final class Placement {
         new GroupBuilder(topology, scheme, seed).groups(groupCount, firstId), topology, demand);
   }
 
-  /**
-   * Creates further groups for the scheme of existing ones, on the disks that have the fewest, so
-   * that new disks get data at once.
-   */
-  static Result placeMore(
-      FailureDomains topology,
-      List<PlacementGroup> existing,
-      int groupCount,
-      int firstId,
-      long seed,
-      Demand demand) {
-    var builder = new GroupBuilder(topology, existing.getFirst().scheme(), seed);
-    existing.forEach(builder::addExisting);
-    return checked(builder.groups(groupCount, firstId), topology, demand);
+  /** Places groups that reach a goal, on at least as many disks as they have shards. */
+  public static List<PlacementGroup> place(
+      FailureDomains topology, SpreadGoal goal, int groupCount, int firstId, long seed) {
+    return GroupBuilder.of(topology, goal, seed).groups(groupCount, firstId);
   }
 
-  private static Result checked(
-      List<PlacementGroup> groups, FailureDomains topology, Demand demand) {
+  static Result checked(List<PlacementGroup> groups, FailureDomains topology, Demand demand) {
     var guarantee = FaultTolerance.of(groups, topology);
     return guarantee
         .shortfall(demand)

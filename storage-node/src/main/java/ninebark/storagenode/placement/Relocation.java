@@ -47,7 +47,6 @@ public final class Relocation {
     }
     var all = new ArrayList<>(map.disks());
     all.addAll(added);
-
     return checked(
         map, map.next(all, withNewGroups(map.withDisks(all)), map.draining(), true, map.failed()));
   }
@@ -59,6 +58,7 @@ public final class Relocation {
   private static List<PlacementGroup> withNewGroups(ClusterMap map) {
     var groups = new ArrayList<>(map.groups());
     int next = map.nextGroupNumber();
+    var goals = new SpreadGoals(map);
     for (var peers : similarGroups(map)) {
       var suitable = suitableDisks(map, map.disks(), peers.getFirst());
       int wanted =
@@ -66,7 +66,10 @@ public final class Relocation {
       if (wanted > 0 && suitable.size() >= peers.getFirst().scheme().n()) {
         long seed = map.cluster().getLeastSignificantBits() + next;
         var required = ClusterMapChange.requiredTolerance(peers, map);
-        if (Placement.placeMore(map.domains().with(suitable), peers, wanted, next, seed, required)
+        var builder =
+            GroupBuilder.of(map.domains().with(suitable), goals.of(peers.getFirst()), seed);
+        builder.addExisting(peers);
+        if (Placement.checked(builder.groups(wanted, next), map.domains(), required)
             instanceof Placement.Result.Placed(var more, _)) {
           groups.addAll(more);
           next += more.size();
@@ -82,6 +85,7 @@ public final class Relocation {
     var deviceClasses = deviceClasses(map, like);
     return disks.stream()
         .filter(location -> isAssignable(map, location.disk()))
+        .filter(SpreadGoals.reachable(map, like.scheme()))
         .filter(
             location -> deviceClasses.size() > 1 || deviceClasses.contains(location.deviceClass()))
         .toList();
@@ -92,10 +96,13 @@ public final class Relocation {
     return map.activeGroups().stream()
         .collect(
             Collectors.groupingBy(
-                group -> List.of(group.scheme(), deviceClasses(map, group)),
-                LinkedHashMap::new,
-                Collectors.toList()))
+                group -> similarity(map, group), LinkedHashMap::new, Collectors.toList()))
         .values();
+  }
+
+  /** Returns a value that is equal for groups of the same scheme and device classes. */
+  static List<Object> similarity(ClusterMap map, PlacementGroup group) {
+    return List.of(group.scheme(), deviceClasses(map, group));
   }
 
   private static Set<Optional<String>> deviceClasses(ClusterMap map, PlacementGroup group) {
@@ -139,7 +146,7 @@ public final class Relocation {
 
   /**
    * Returns groups that hold no data yet, as rebalancing would leave them. They survive as much as
-   * before, but larger machines have more of their positions.
+   * before, but unequal disks have their shares of the positions more exactly.
    */
   public static List<PlacementGroup> balanced(ClusterMap map, List<PlacementGroup> empty) {
     return afterAllMoves(map.withGroups(empty), MovePlanner::balance).groups();

@@ -40,6 +40,7 @@ final class Replacements {
   private record Target(DiskLocation to, GroupSpread spread, long shardsInAz) {}
 
   private final ClusterMap map;
+  private final SpreadGoals goals;
   private final DiskRoom room;
   private final List<DiskLocation> usable;
   private final Set<DiskId> usableIds = new HashSet<>();
@@ -82,6 +83,7 @@ final class Replacements {
                 lostNodes.add(node);
               }
             });
+    goals = lostNodes.isEmpty() ? new SpreadGoals(map) : SpreadGoals.afterLossOfMachines(map);
   }
 
   /** Returns the groups with as many positions replaced as is possible now. */
@@ -121,7 +123,7 @@ final class Replacements {
   private Optional<DiskLocation> target(PlacementGroup group, int shard) {
     var failed = map.location(group.disks().get(shard)).orElseThrow();
     var az = failed.az();
-    var now = GroupSpread.of(map, group.withoutMove());
+    var now = GroupSpread.toward(goals.of(group), map, GroupSpread.places(map, group.disks()));
     var disks = loads(group.scheme());
     // A spread that is better than before has no advantage, or few disks would take everything.
     var bySpread =
@@ -167,12 +169,13 @@ final class Replacements {
         .flatMap(map::location)
         .filter(disk -> disk.deviceClass().equals(failed.deviceClass()))
         .ifPresent(found::add);
+    var goal = goals.of(group);
     return found.stream()
         .map(
             to ->
                 new Target(
                     to,
-                    GroupSpread.with(map, group, shard, to.disk()),
+                    GroupSpread.toward(goal, map, GroupSpread.places(map, group, shard, to.disk())),
                     others.stream().filter(other -> other.az().equals(to.az())).count()))
         .toList();
   }

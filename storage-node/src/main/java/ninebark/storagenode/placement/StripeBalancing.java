@@ -24,6 +24,10 @@ import ninebark.storagenode.PlacementGroup;
  * sum of the squares of the disks' usage; at its minimum, the disks are as equally full as the
  * groups allow. An AZ that is smaller than the others stays fuller.
  *
+ * <p>A stripe moves with all its shards, although it is moved for the sake of a few disks. In a
+ * cluster, that traffic crosses the network, so stripes move only between groups that differ much,
+ * and preferably to a group that has the same AZ at each position. New data evens out the rest.
+ *
  * <p>Threads: one.
  */
 public final class StripeBalancing {
@@ -31,6 +35,9 @@ public final class StripeBalancing {
    * Groups whose usage differs by less than this share of the average disk's count as equally full.
    */
   private static final double BALANCED_DIFFERENCE = 0.03;
+
+  /** In a cluster, the same holds for this share on each disk of the groups. */
+  private static final double BALANCED_DIFFERENCE_PER_DISK = 0.25;
 
   /** A move must gain at least this share of the largest possible gain to be worth its traffic. */
   private static final double MIN_GAIN = 0.5;
@@ -40,10 +47,12 @@ public final class StripeBalancing {
 
   private static final class Disk {
     final double weight;
+    final String az;
     double bytes;
 
-    Disk(long weight) {
+    Disk(long weight, String az) {
       this.weight = weight;
+      this.az = az;
     }
 
     double usage() {
@@ -73,18 +82,31 @@ public final class StripeBalancing {
       }
       return sum;
     }
+
+    /** Returns the number of these positions that another group has in another AZ. */
+    int crossings(Group other, int[] positions) {
+      int count = 0;
+      for (int position : positions) {
+        count += disks.get(position).az.equals(other.disks.get(position).az) ? 0 : 1;
+      }
+      return count;
+    }
   }
 
   private final Map<GroupId, Group> groups = new HashMap<>();
   private final Map<DiskId, Disk> disks = new HashMap<>();
   private final double weight;
+  private final boolean isCluster;
   private double bytes;
 
   /**
    * @param usable disks that accept writes
    */
   public StripeBalancing(ClusterMap map, Predicate<DiskId> usable) {
-    map.disks().forEach(location -> disks.put(location.disk(), new Disk(location.weight())));
+    isCluster = !map.domains().isSingleServer();
+    for (var disk : map.disks()) {
+      disks.put(disk.disk(), new Disk(disk.weight(), isCluster ? disk.az() : ""));
+    }
     weight = disks.values().stream().mapToDouble(disk -> disk.weight).sum();
     for (var similar : Relocation.similarGroups(map)) {
       var peers =
@@ -164,14 +186,18 @@ public final class StripeBalancing {
     }
     double difference = most - least;
     double average = bytes / weight;
-    if (difference <= BALANCED_DIFFERENCE * average * positions.length / own.group.scheme().n()) {
+    double balanced =
+        isCluster ? BALANCED_DIFFERENCE_PER_DISK : BALANCED_DIFFERENCE / own.group.scheme().n();
+    if (difference <= balanced * average * positions.length) {
       return Optional.empty();
     }
     double limit = least + TARGET_RANGE * difference;
     double now = own.usage(positions);
     return own.peers.stream()
         .filter(peer -> peer.isTarget && peer.usage(positions) <= limit)
-        .min(Comparator.comparingDouble(peer -> peer.bytes))
+        .min(
+            Comparator.<Group>comparingInt(peer -> peer.crossings(own, positions))
+                .thenComparingDouble(peer -> peer.bytes))
         .filter(peer -> now - peer.usage(positions) >= MIN_GAIN * difference)
         .map(peer -> peer.group);
   }

@@ -4,9 +4,11 @@
  * workers in {@code scrubber} move the bytes, and {@code planner} chooses the erasure codes.
  *
  * <p>Stripes are not placed one by one. Start at {@link ninebark.storagenode.placement.Placement},
- * which creates a limited number of placement groups, each spread as widely as possible over AZs,
- * machines and drives. For each new stripe, {@code GroupChoice} picks a group, and {@code
- * WriteSafety} decides whether enough of its shards are stored to acknowledge it.
+ * which creates a limited number of placement groups. {@link
+ * ninebark.storagenode.placement.SpreadGoals} decides how widely they are spread over AZs, racks
+ * and machines, and {@code Capacity} how much they then hold. New groups, moves, repairs and
+ * previews all follow that one goal. For each new stripe, {@code GroupChoice} picks a group, and
+ * {@code WriteSafety} decides whether enough of its shards are stored to acknowledge it.
  *
  * <p>When a disk goes offline, {@code HandoffDisks} lets another disk take its new shards. If it
  * stays away, {@code FailedDisks} gives its positions in the groups to other disks, where repair

@@ -6,15 +6,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
+import ninebark.storagenode.ChosenCodes.Protection;
 import ninebark.storagenode.ChosenCodes.Schemes;
 import ninebark.storagenode.ClusterMap;
-import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.StripeKind;
@@ -23,6 +21,8 @@ import ninebark.storagenode.placement.Capacity;
 import ninebark.storagenode.placement.FaultTolerance;
 import ninebark.storagenode.placement.Placement;
 import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.placement.SpreadGoal;
+import ninebark.storagenode.placement.SpreadGoals;
 import ninebark.storagenode.placement.StripeSpread;
 import ninebark.storagenode.units.Amounts;
 
@@ -30,15 +30,18 @@ import ninebark.storagenode.units.Amounts;
  * Decides how each storage class stores its data on the disks of a cluster map, and adds the
  * placement groups that are missing for that.
  *
- * <p>A choice asks it about dozens of schemes. It answers from a sample of a few groups, which
- * survive as many AZs as any number of them would. All groups of a scheme are placed only once,
- * when a class first needs them.
+ * <p>A class has the codes that the configuration or the map names. Any other class gets the codes
+ * of a new store, which depend only on the disks and the settings. {@link StorePlanner} decides
+ * which codes stay in the map.
+ *
+ * <p>A choice asks about dozens of schemes. Whether one is possible shows in a sample of a few
+ * groups, and what it holds and survives follows from its {@link SpreadGoal}. All groups of a
+ * scheme are placed only once, when a class first needs them.
  *
  * <p>Threads: one.
  */
 public final class ClassPlanner {
   private static final int SAMPLE_GROUPS = 16;
-  private static final Optional<String> ALL_DISKS = Optional.empty();
 
   /** So many machines with one drive each survive two failures, and hold more than four did. */
   private static final int AZS_FOR_WHOLE_DRIVES = 5;
@@ -55,19 +58,22 @@ public final class ClassPlanner {
   private final Map<StripeKind, Placement.Result> samples = new HashMap<>();
   private final Map<Optional<String>, Capacity> capacities = new HashMap<>();
   private final Map<StripeKind, Long> usableBytes = new HashMap<>();
-  private final Optional<ClassPlanner> before;
+  private final Map<StripeKind, SpreadGoal> goals = new HashMap<>();
+  private final boolean isChoosing;
   private ClusterMap map;
 
+  /** Creates a planner that describes a map. */
   public ClassPlanner(ClusterMap map, PlannerConfig config) {
-    this(map, config, Optional.empty());
+    this(map, config, false);
   }
 
   /**
-   * @param before the store before a change, which has no groups if the codes are chosen as for a
-   *     new store. Without it, the sizes of drives are ignored
+   * @param isChoosing true to plan for the disks that remain. Otherwise the existing groups count,
+   *     wherever they are. If an earlier release has recorded no codes, they are then derived as
+   *     that release did, without the sizes of the drives
    */
-  ClassPlanner(ClusterMap map, PlannerConfig config, Optional<ClassPlanner> before) {
-    this.before = before;
+  ClassPlanner(ClusterMap map, PlannerConfig config, boolean isChoosing) {
+    this.isChoosing = isChoosing;
     this.map = map;
     this.config = config;
   }
@@ -78,7 +84,7 @@ public final class ClassPlanner {
 
   /** Returns true if it plans a change, and does not only describe a map. */
   boolean isChoosing() {
-    return before.isPresent();
+    return isChoosing;
   }
 
   /** Returns the map with the groups that were added. Its epoch has no meaning. */
@@ -95,6 +101,10 @@ public final class ClassPlanner {
     var chosen = DeviceClasses.choose(map, storageClass.archive().isPresent());
     if (storageClass.deviceClass().isEmpty() && chosen.isPresent()) {
       var kinds = kinds(name, chosen);
+      if (!isChoosing && !map.domains().isSingleServer() && !hasGroups(kinds.longTerm)) {
+        // A cluster would rewrite all data for another device class, which needs consent.
+        kinds = kinds(name, DeviceClasses.original(map));
+      }
       if (refusal(storageClass, kinds.upload).isEmpty()) {
         return kinds;
       }
@@ -109,52 +119,28 @@ public final class ClassPlanner {
             .scheme()
             .map(scheme -> new Schemes(scheme, scheme))
             .or(() -> map.codes().map(codes -> codes.byClass().get(name)))
-            .or(() -> kept(name, deviceClass))
             .orElseGet(() -> choose(name, deviceClass));
     return new Kinds(
         new StripeKind(schemes.upload(), deviceClass, storageClass.compression()),
         new StripeKind(schemes.longTerm(), deviceClass, storageClass.compression()));
   }
 
-  /**
-   * Returns the codes in use if they stay. Other codes re-encode all data, so neither a start nor
-   * other settings nor further drives replace codes that the disks can still provide. Drains may,
-   * because they show their result first, and joins within the limits of {@link
-   * StorePlanner#withoutConsent}.
-   */
-  private Optional<Schemes> kept(String name, Optional<String> deviceClass) {
-    var inUse =
-        before.flatMap(earlier -> earlier.map.codes()).map(codes -> codes.byClass().get(name));
-    if (inUse.isEmpty() || isRestructured(before.get())) {
-      return Optional.empty();
-    }
-    boolean shrinks = !ids(ALL_DISKS).containsAll(before.get().ids(ALL_DISKS));
-    Predicate<Scheme> fits =
-        scheme -> isPossible(name, scheme, deviceClass, shrinks && map.keepsSpare());
-    return inUse.filter(
-        schemes ->
-            !(shrinks && followsSizes(deviceClass))
-                && fits.test(schemes.upload())
-                && fits.test(schemes.longTerm()));
-  }
-
-  /**
-   * Returns true if machines join or leave, a drain is cancelled, or disks change that were only
-   * folders.
-   */
-  private boolean isRestructured(ClassPlanner earlier) {
-    var was = earlier.disksOf(ALL_DISKS);
-    return !earlier.ids(ALL_DISKS).equals(ids(ALL_DISKS))
-        && (!was.hasSeparateDrives()
-            || !shape(was).equals(shape(disksOf(ALL_DISKS)))
-            || !Collections.disjoint(earlier.map.draining(), ids(ALL_DISKS)));
-  }
-
-  /**
-   * Returns the number of machines in each AZ, which the replacement of a machine does not change.
-   */
-  private static List<Integer> shape(FailureDomains tree) {
-    return tree.azs().stream().map(az -> az.machines().size()).sorted().toList();
+  /** Returns true if the remaining disks can provide the codes of a class. */
+  boolean fits(String name, Predicate<StripeKind> needsSpare) {
+    var storageClass = config.classes().get(name);
+    // A single server moves to the device class with the most space, also if that needs other
+    // codes.
+    var kinds =
+        map.domains().isSingleServer() && storageClass.scheme().isEmpty()
+            ? kinds(
+                name,
+                storageClass
+                    .deviceClass()
+                    .or(() -> DeviceClasses.choose(map, storageClass.archive().isPresent())))
+            : kinds(name);
+    return Stream.of(kinds.upload, kinds.longTerm)
+        .allMatch(
+            kind -> isPossible(name, kind.scheme(), kind.deviceClass(), needsSpare.test(kind)));
   }
 
   /** A cluster whose disks are too few for a spare shard gets the codes that it has without. */
@@ -185,10 +171,9 @@ public final class ClassPlanner {
       return byFolders.usual();
     }
     if (!tree.hasSharedDrives()) {
-      var usual = forGoal(name, byFolders);
-      return followsSizes(deviceClass) || wouldLose(name, deviceClass, usual)
+      return followsSizes(deviceClass)
           ? forSizes(name, deviceClass, byFolders, fits)
-          : usual;
+          : forGoal(name, byFolders);
     }
     var isApart =
         fits.and(
@@ -200,7 +185,8 @@ public final class ClassPlanner {
         new SchemeChoice(wholeDrives(tree), config, isCluster, needsSpare, parity, isApart);
     if (tree.dividesSingleDrives()
         && tree.azs().size() >= AZS_FOR_WHOLE_DRIVES
-        && mayLeaveFolders(name, deviceClass, isApart)) {
+        && isChoosing
+        && capacity(deviceClass).isKnown()) {
       return forSizes(name, deviceClass, byDrives, isApart.and(scheme -> scheme.m() > 1));
     }
     var wanted =
@@ -212,10 +198,10 @@ public final class ClassPlanner {
             Stream.of(schemes.upload(), schemes.longTerm())
                 .allMatch(
                     scheme -> hasGroups(new StripeKind(scheme, deviceClass, Optional.empty())));
-    if (before.orElse(this).map.groups().isEmpty() || isPlaced.test(wanted)) {
+    if (isChoosing || map.groups().isEmpty() || isPlaced.test(wanted)) {
       return wanted;
     }
-    // Other codes need room that a store may lack, so it keeps those that it chose by folders.
+    // Earlier releases chose by folders, and recorded no codes.
     return Stream.of(forGoal(name, byFolders), byFolders.usual())
         .filter(isPlaced)
         .findFirst()
@@ -226,47 +212,9 @@ public final class ClassPlanner {
                     : wanted);
   }
 
-  /** Other codes need room, so a store gives up those for folders only when its disks change. */
-  private boolean mayLeaveFolders(
-      String name, Optional<String> deviceClass, Predicate<Scheme> isApart) {
-    return before.isPresent()
-        && capacity(deviceClass).isKnown()
-        && present(name).stream()
-            .allMatch(
-                kinds ->
-                    isApart.test(kinds.longTerm.scheme())
-                        || !before.get().ids(deviceClass).equals(ids(deviceClass)));
-  }
-
-  /** Returns the codes in use, unless the owner has asked for a new choice. */
-  private Optional<Kinds> present(String name) {
-    return before
-        .filter(earlier -> !earlier.map.groups().isEmpty())
-        .map(earlier -> earlier.kinds(name))
-        .filter(kinds -> !map.groups(kinds.longTerm).isEmpty());
-  }
-
-  /** Returns true if no disk has left, and yet these codes give less than the codes in use gave. */
-  private boolean wouldLose(String name, Optional<String> deviceClass, Schemes next) {
-    var present = present(name).filter(kinds -> !kinds.schemes().equals(next));
-    if (present.isEmpty() || !capacity(deviceClass).isKnown() || !hasOneDeviceClass(deviceClass)) {
-      return false;
-    }
-    var earlier = before.orElseThrow();
-    var was = present.get().longTerm;
-    var earlierIds = earlier.ids(was.deviceClass());
-    return ids(deviceClass).containsAll(earlierIds)
-        && !earlierIds.equals(ids(deviceClass))
-        && (!UnequalDrives.hasParityOf(next, present.get().schemes())
-            || !yieldOf(new StripeKind(next.longTerm(), deviceClass, Optional.empty()))
-                .isAtLeast(earlier.yieldOf(was)));
-  }
-
   /** On mixed device classes, narrow groups would make the store look as if it used only one. */
   private boolean followsSizes(Optional<String> deviceClass) {
-    return before.isPresent()
-        && capacity(deviceClass).isUnequal()
-        && hasOneDeviceClass(deviceClass);
+    return isChoosing && capacity(deviceClass).isUnequal() && hasOneDeviceClass(deviceClass);
   }
 
   private boolean hasOneDeviceClass(Optional<String> deviceClass) {
@@ -292,37 +240,18 @@ public final class ClassPlanner {
         .anyMatch(scheme -> yields.apply(scheme).usableBytes() == 0)) {
       return usual;
     }
-    var earlier = before.orElseThrow();
-    var present = present(name);
-    int parity =
-        Math.max(usual.longTerm().m(), present.map(kinds -> kinds.longTerm.scheme().m()).orElse(0));
-    var drives =
-        new UnequalDrives(
+    return new UnequalDrives(
             usual,
             yields,
             schemes ->
                 hasGoal ? Math.min(config.durability().goal(name), choice.nines(schemes)) : 0,
-            Math.max(parity, SchemeChoice.WIDEST.m()));
-    if (present.isEmpty()) {
-      return drives.forNewStore();
-    }
-    var longTerm = present.get().longTerm;
-    return ids(deviceClass).containsAll(earlier.ids(longTerm.deviceClass()))
-        ? drives.afterAddition(present.get().schemes(), earlier.yieldOf(longTerm))
-        : drives.afterRemoval(present.get().schemes());
-  }
-
-  private Set<DiskId> ids(Optional<String> deviceClass) {
-    return disksOf(deviceClass).folders().stream()
-        .map(DiskLocation::disk)
-        .collect(Collectors.toSet());
+            Math.max(usual.longTerm().m(), SchemeChoice.WIDEST.m()))
+        .choose();
   }
 
   private UnequalDrives.Yield yieldOf(StripeKind kind) {
     return new UnequalDrives.Yield(
-        usableBytes(kind),
-        tolerance(kind).map(survived -> survived.azs().survived()).orElse(0),
-        survivedDrives(kind));
+        usableBytes(kind), tolerance(kind).map(survived -> survived.azs().survived()).orElse(0));
   }
 
   int survivedDrives(StripeKind kind) {
@@ -331,7 +260,7 @@ public final class ClassPlanner {
 
   Capacity capacity(Optional<String> deviceClass) {
     return capacities.computeIfAbsent(
-        deviceClass, _ -> new Capacity(disksOf(deviceClass), _ -> config.maxDiskBytes()));
+        deviceClass, _ -> Capacity.of(disksOf(deviceClass), _ -> config.maxDiskBytes()));
   }
 
   /** Returns the bytes of objects that the empty disks hold; 0 if they are too few. */
@@ -339,19 +268,34 @@ public final class ClassPlanner {
     return usableBytes.computeIfAbsent(
         kind.withoutCompression(),
         _ ->
-            tolerance(kind)
-                .map(
-                    survived ->
-                        capacity(kind.deviceClass())
-                            .usableBytes(kind.scheme(), survived, map.keepsSpare()))
-                .orElse(0L));
+            sample(kind) instanceof Placement.Result.Placed
+                ? Capacity.of(reachableDisks(kind), _ -> config.maxDiskBytes())
+                    .usableBytes(goal(kind))
+                : 0L);
   }
 
-  /** Returns the failures that new groups survive; empty if the disks are too few. */
+  /** Returns the failures that the groups survive after all moves; empty if disks are too few. */
   Optional<FaultTolerance> tolerance(StripeKind kind) {
-    return sample(kind) instanceof Placement.Result.Placed(_, var survived)
-        ? Optional.of(survived)
-        : Optional.empty();
+    if (!(sample(kind) instanceof Placement.Result.Placed(_, var widest))) {
+      return Optional.empty();
+    }
+    var tree = map.domains();
+    return Optional.of(tree.isSingleServer() ? widest : widest.at(goal(kind), tree));
+  }
+
+  /** New codes owe the earlier groups nothing, so they are spread like those of a new store. */
+  SpreadGoal goal(StripeKind kind) {
+    return goals.computeIfAbsent(
+        kind.withoutCompression(),
+        _ -> {
+          var all = new SpreadGoals(map);
+          var kept = isChoosing ? Protection.none(kind.scheme()) : all.kept(kind.scheme());
+          return all.of(kept.withAzs(config.demandedAzCount()), reachableDisks(kind).folders());
+        });
+  }
+
+  private FailureDomains reachableDisks(StripeKind kind) {
+    return disksOf(kind.deviceClass()).only(SpreadGoals.reachable(map, kind.scheme()));
   }
 
   /** Owners add drives when a store is full, so that must not switch it to much narrower codes. */
@@ -388,7 +332,7 @@ public final class ClassPlanner {
     return refusal(config.classes().get(name), kind).isEmpty() && (!needsSpare || hasSpare(kind));
   }
 
-  private boolean hasSpare(StripeKind kind) {
+  boolean hasSpare(StripeKind kind) {
     return (sample(kind) instanceof Placement.Result.Placed(_, var sample)
             && sample.spareShards() > 0)
         || (hasLastingGroups(kind)
@@ -452,7 +396,10 @@ public final class ClassPlanner {
   }
 
   void addGroups(StripeKind kind, int count) {
-    if (place(kind, count) instanceof Placement.Result.Placed(var placed, _)) {
+    if (sample(kind) instanceof Placement.Result.Placed) {
+      var placed =
+          Placement.place(
+              disksOf(kind.deviceClass()), goal(kind), count, map.nextGroupNumber(), seed());
       var groups = new ArrayList<>(map.groups());
       groups.addAll(followsSizes(kind.deviceClass()) ? Relocation.balanced(map, placed) : placed);
       map = map.withGroups(groups);
@@ -462,7 +409,7 @@ public final class ClassPlanner {
   /** While a change is planned, groups on draining disks say nothing about its result. */
   private boolean hasLastingGroups(StripeKind kind) {
     return hasGroups(kind)
-        && (before.isEmpty()
+        && (!isChoosing
             || map.groups(kind).stream()
                 .allMatch(group -> Collections.disjoint(map.draining(), group.disks())));
   }
@@ -483,17 +430,18 @@ public final class ClassPlanner {
   private Placement.Result sample(StripeKind kind) {
     return samples.computeIfAbsent(
         kind.withoutCompression(),
-        _ -> place(kind, Math.min(SAMPLE_GROUPS, usualGroupCount(kind))));
+        _ ->
+            Placement.place(
+                disksOf(kind.deviceClass()),
+                kind.scheme(),
+                Math.min(SAMPLE_GROUPS, usualGroupCount(kind)),
+                map.nextGroupNumber(),
+                seed(),
+                Placement.Demand.NOTHING));
   }
 
-  private Placement.Result place(StripeKind kind, int groupCount) {
-    return Placement.place(
-        disksOf(kind.deviceClass()),
-        kind.scheme(),
-        groupCount,
-        map.nextGroupNumber(),
-        map.cluster().getLeastSignificantBits(),
-        Placement.Demand.NOTHING);
+  private long seed() {
+    return map.cluster().getLeastSignificantBits();
   }
 
   private FailureDomains disksOf(Optional<String> deviceClass) {

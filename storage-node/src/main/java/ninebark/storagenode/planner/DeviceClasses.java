@@ -141,7 +141,7 @@ public final class DeviceClasses {
   }
 
   /** Returns the device class of the first placement group; empty if it has several. */
-  private static Optional<String> original(ClusterMap map) {
+  static Optional<String> original(ClusterMap map) {
     var labels =
         map.activeGroups().stream()
             .limit(1)

@@ -9,6 +9,10 @@ import ninebark.storagenode.PlacementGroup;
 public record GroupBytes(Map<GroupId, Long> byGroup) {
   public static final GroupBytes NONE = new GroupBytes(Map.of());
 
+  public long total() {
+    return byGroup.values().stream().mapToLong(Long::longValue).sum();
+  }
+
   public long in(Stream<PlacementGroup> groups) {
     return groups.mapToLong(group -> byGroup.getOrDefault(group.id(), 0L)).sum();
   }

@@ -24,6 +24,11 @@ public record PlannerConfig(
     Duration grace,
     Map<DeviceClass, Duration> scrubIntervals) {
 
+  /** Returns the most AZs that a storage class must survive together. */
+  int demandedAzCount() {
+    return classes.values().stream().mapToInt(StorageClassConfig::survivesAzsCount).max().orElse(0);
+  }
+
   /** Returns the same settings, in which the selected storage classes need not survive an AZ. */
   public PlannerConfig withoutAzDemand(Predicate<String> isSelected) {
     var relaxed = new LinkedHashMap<>(classes);

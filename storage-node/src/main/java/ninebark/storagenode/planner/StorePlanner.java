@@ -10,8 +10,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import ninebark.storagenode.ChosenCodes;
+import ninebark.storagenode.ChosenCodes.Protection;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
@@ -31,8 +35,11 @@ import ninebark.storagenode.units.Amounts;
  * change continues after any interruption. Positions leave the draining disks, data leaves the
  * codes that no class uses any more, and the groups of those codes are removed when they are empty.
  *
- * <p>A store keeps its codes where it can. Only {@link #changeCodes}, for which the owner must ask,
- * gives it the codes that a new store would get.
+ * <p>A store has either the codes that it had, or those that a new store on its disks would get.
+ * Other codes re-encode all data, so there are only three ways to the second kind: the owner agrees
+ * to {@link #changeCodes}, the owner agrees to a {@link #drain} that the present codes do not fit,
+ * or machines join or leave a store that is nearly empty. In all other cases, {@link #offer} tells
+ * the owner what other codes would gain.
  *
  * <p>Invariant: planning a planned map again returns the same map.
  */
@@ -43,8 +50,15 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
   /** A code that holds less than this share more is not offered. */
   private static final double NOTABLE_GAIN = 0.03;
 
-  /** Less data is re-encoded within a minute, so a store that is being set up need not ask. */
-  private static final long NOTABLE_BYTES = 1L << 30;
+  /** Less data is re-encoded within seconds, so a store that is being set up need not ask. */
+  private static final long NEARLY_EMPTY_BYTES = 100L << 20;
+
+  /**
+   * A reason to {@linkplain #changeCodes change the codes}.
+   *
+   * @param isNeeded true if the data lacks shards or the protection of its AZs until then
+   */
+  public record Offer(String reason, boolean isNeeded) {}
 
   public enum Kind {
     SERVER,
@@ -85,7 +99,7 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
       boolean acceptsLessProtection) {
     ClusterMap planned;
     try {
-      planned = asNewStore(map, config.classes().keySet(), parities, attainable(map));
+      planned = asNewStore(map, config.classes().keySet(), parities, ofNewStore(map));
     } catch (ConfigException impossible) {
       return new Relocation.Result.Refused(Failures.describe(impossible));
     }
@@ -131,14 +145,49 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
                     .formatted(name, parities.get(name), reason)));
       }
     }
-    return following(map, planned);
+    var renewed = withProtectionOfNewStore(planned);
+    // The same codes on the same groups are no change, unless they would hold more.
+    boolean changes =
+        !planned.groups().equals(map.groups())
+            || !planned.codes().equals(map.codes())
+            || shape(renewed).usableBytes() > shape(planned).usableBytes();
+    return following(map, changes ? rebalancing(map, renewed) : planned);
   }
 
   private ClassPlanner forNewStore(
       ClusterMap map, Map<String, Integer> parities, PlannerConfig demands) throws ConfigException {
+    return choosing(
+        map, withSpareDecided(undecided(parities).withProtections(protections(map)), map), demands);
+  }
 
-    var empty = new ClusterMap(map.cluster(), 0, map.disks(), List.of());
-    return choosing(empty, map, withSpareDecided(undecided(parities), map), demands);
+  /** Records that the groups of a cluster should survive what those of a new one would. */
+  private ClusterMap withProtectionOfNewStore(ClusterMap map) {
+    var none =
+        map.groups().stream()
+            .map(group -> Protection.none(group.scheme()).withAzs(config.demandedAzCount()))
+            .distinct()
+            .toList();
+    return withProtectionOf(map, withProtections(map, none));
+  }
+
+  /** Records what the groups of another map are planned to survive. */
+  private ClusterMap withProtectionOf(ClusterMap map, ClusterMap other) {
+    if (kind == Kind.SERVER) {
+      return map;
+    }
+    var protections =
+        shape(other).protections().stream()
+            .map(one -> one.withAzs(config.demandedAzCount()))
+            .toList();
+    return withProtections(map, protections);
+  }
+
+  private static ClusterMap withProtections(ClusterMap map, List<Protection> protections) {
+    return map.withCodes(map.codes().map(codes -> codes.withProtections(protections)));
+  }
+
+  private static List<Protection> protections(ClusterMap map) {
+    return map.codes().orElse(ChosenCodes.NONE).protections();
   }
 
   /** Returns the configured parities, and those that the owner chose earlier for other classes. */
@@ -152,130 +201,229 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
    * Says why the owner may want to {@linkplain #changeCodes change the codes}; empty if that would
    * gain too little for re-encoding all data. It places only samples of groups.
    */
-  public Optional<String> offer(ClusterMap map) throws ConfigException {
-    var demands = attainable(map);
-    var present = new ClassPlanner(map, demands);
-    for (var wanted : new TreeMap<>(config.durability().parity()).entrySet()) {
-      var scheme = present.kinds(wanted.getKey()).longTerm().scheme();
-      if (scheme.m() != wanted.getValue()) {
+  public Optional<Offer> offer(ClusterMap map) throws ConfigException {
+    var need = need(map);
+    if (need.isPresent()) {
+      return Optional.of(new Offer(need.get(), true));
+    }
+    var present = new ClassPlanner(map, attainable(map));
+    var wanted = forNewStore(map, wantedParities(map), ofNewStore(map));
+    var now = present.kinds(StorageClassConfig.STANDARD).longTerm();
+    var best = wanted.kinds(StorageClassConfig.STANDARD).longTerm();
+    var fresh = new ClassPlanner(wanted.map().withGroups(List.of()), wanted.config(), true);
+    double gain = (double) fresh.usableBytes(best) / (double) present.usableBytes(now) - 1;
+    var reason = changedSettings(map, present, wanted);
+    if (reason.isEmpty() && Double.isFinite(gain) && gain >= NOTABLE_GAIN) {
+      reason =
+          Optional.of(
+              best.equals(now)
+                  ? "%s would hold %s more if the large machines took more shards of each stripe, but fewer machines could fail"
+                      .formatted(now.scheme(), Amounts.percent(gain))
+                  : "%s would hold %s more than the present code %s"
+                      .formatted(
+                          best.withoutCompression(),
+                          Amounts.percent(gain),
+                          now.withoutCompression()));
+    }
+    if (reason.isEmpty() && fresh.survivedDrives(best) > present.survivedDrives(now)) {
+      reason =
+          Optional.of(
+              "%s would survive more failures than the present code %s"
+                  .formatted(best.scheme(), now.scheme()));
+    }
+    return reason.map(text -> new Offer(text, false));
+  }
+
+  /** Says why the present codes of a cluster do not serve it, although others would. */
+  public Optional<String> need(ClusterMap map) throws ConfigException {
+    var present = new ClassPlanner(map, config, true);
+    var unfit =
+        config.classes().keySet().stream().filter(name -> !present.fits(name, _ -> false)).toList();
+    if (kind == Kind.SERVER || unfit.isEmpty()) {
+      return Optional.empty();
+    }
+    var wanted = forNewStore(map, wantedParities(map), ofNewStore(map));
+    return unfit.stream().flatMap(name -> need(name, present, wanted).stream()).findFirst();
+  }
+
+  private Optional<String> need(String name, ClassPlanner present, ClassPlanner wanted) {
+    var kinds = present.kinds(name);
+    var best = wanted.kinds(name);
+    if (kinds.schemes().equals(best.schemes())) {
+      return Optional.empty();
+    }
+    int demanded = config.classes().get(name).survivesAzsCount();
+    int possible = Math.min(demanded, survivedAzs(wanted, best.longTerm()));
+    for (var stripes : List.of(kinds.longTerm(), kinds.upload())) {
+      if (present.tolerance(stripes).isEmpty()) {
+        return Optional.of(
+            "the remaining disks are too few for the present code %s, but enough for %s"
+                .formatted(stripes.scheme(), best.longTerm().scheme()));
+      }
+      if (survivedAzs(present, stripes) < possible) {
+        return Optional.of(
+            "on these machines, the present code %s cannot survive the loss of %s, but %s would"
+                .formatted(
+                    stripes.scheme(), Amounts.count(possible, "AZ"), best.longTerm().scheme()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static int survivedAzs(ClassPlanner planner, StripeKind stripes) {
+    return planner.tolerance(stripes).map(survived -> survived.azs().survived()).orElse(0);
+  }
+
+  private Optional<String> changedSettings(
+      ClusterMap map, ClassPlanner present, ClassPlanner wanted) {
+    for (var parity : new TreeMap<>(config.durability().parity()).entrySet()) {
+      var scheme = present.kinds(parity.getKey()).longTerm().scheme();
+      if (scheme.m() != parity.getValue()) {
         return Optional.of(
             "the settings ask for a parity of %d, but %s still has %s"
-                .formatted(wanted.getValue(), wanted.getKey(), scheme));
+                .formatted(parity.getValue(), parity.getKey(), scheme));
       }
     }
-    var fresh = forNewStore(map, wantedParities(map), demands);
-    if (map.codes()
-        .map(ChosenCodes::demands)
-        .filter(digest -> !digest.isEmpty() && !digest.equals(demandsDigest()))
-        .isPresent()) {
-      for (var name : config.classes().keySet()) {
-        if (!fresh.kinds(name).equals(present.kinds(name))) {
-          return Optional.of(
-              "the settings of durability have changed, but %s still has its earlier codes"
-                  .formatted(name));
-        }
-      }
-    }
-    var now = present.kinds(StorageClassConfig.STANDARD).longTerm();
-    var best = fresh.kinds(StorageClassConfig.STANDARD).longTerm();
-    double gain = (double) fresh.usableBytes(best) / (double) present.usableBytes(now) - 1;
-    if (Double.isFinite(gain) && gain >= NOTABLE_GAIN && !best.equals(now)) {
-      return Optional.of(
-          "%s would hold %s more than the present code %s"
-              .formatted(best.scheme(), Amounts.percent(gain), now.scheme()));
-    }
-    return Optional.of(
-            "%s would survive more failures than the present code %s"
-                .formatted(best.scheme(), now.scheme()))
-        .filter(_ -> fresh.survivedDrives(best) > present.survivedDrives(now));
+    var digest = map.codes().orElse(ChosenCodes.NONE).demands();
+    return config.classes().keySet().stream()
+        .filter(_ -> !digest.isEmpty() && !digest.equals(demandsDigest()))
+        .filter(name -> !wanted.kinds(name).equals(present.kinds(name)))
+        .findFirst()
+        .map(
+            "the settings of durability have changed, but %s still has its earlier codes"
+                ::formatted);
   }
 
   /** Returns the next map for the same disks, or the same map if it needs no change. */
   public ClusterMap plan(ClusterMap map) throws ConfigException {
-    return plan(map, map);
+    return plan(map, map, GroupBytes.NONE);
   }
 
   /**
-   * Returns the map that follows {@code before}. A store keeps its codes while it waits for failed
-   * disks, because new groups would be placed on those too.
+   * Returns the map that follows {@code before} without a question to the owner. A store keeps its
+   * codes while it waits for failed disks, because new groups would be placed on those too.
    *
-   * @param changed that map with further disks, or with other disks draining
+   * @param changed that map with further disks, or without the machines that were removed
+   * @param stored counts only if the disks {@linkplain #changesDisks change}
    */
-  public ClusterMap plan(ClusterMap before, ClusterMap changed) throws ConfigException {
-    var names = config.classes().keySet();
-    if (kind == Kind.SERVER) {
-      if (awaitsDisks(changed) && before.disks().equals(changed.disks())) {
-        return keepCodes(before, changed);
-      }
-      try {
-        return following(before, choose(before, changed, names, config));
-      } catch (ConfigException impossible) {
-        if (changed.draining().isEmpty()) {
-          throw impossible;
-        }
-        // A drain that cannot finish must not keep the server from starting.
-        return keepCodes(before, changed);
-      }
+  public ClusterMap plan(ClusterMap before, ClusterMap changed, GroupBytes stored)
+      throws ConfigException {
+    if (changed.activeGroups().isEmpty()) {
+      var first = choose(changed, _ -> false, ofNewStore(changed));
+      return following(before, withProtectionOfNewStore(first));
     }
-    if (!awaitsDisks(changed)) {
-      // A cluster begins as one machine, so surviving an AZ is a goal and not a condition.
-      boolean hasOtherDisks = !before.remainingDisks().equals(changed.remainingDisks());
-      // Disks that only join must not cost the classes that survive an AZ their tolerance.
-      boolean mayRelax =
-          hasOtherDisks
-              && (!changed.remainingDisks().containsAll(before.remainingDisks())
-                  || !shape(before).survivesAz());
-      for (var demands :
-          mayRelax ? List.of(config, config.withoutAzDemand(_ -> true)) : List.of(config)) {
-        try {
-          return keepCodes(before, choose(before, changed, names, demands));
-        } catch (ConfigException _) {
-          // The status reports that the data survives no AZ.
-        }
-      }
+    if (awaitsDisks(changed)) {
+      return spread(before, changed, keepCodes(before, changed));
     }
-    return keepCodes(before, changed);
+    if (isNearlyEmpty(stored) && isRebuilt(before, changed)) {
+      return chooseAll(before, changed);
+    }
+    // The owner has agreed to a drain, whose codes may have waited for failed disks. The disks of a
+    // removed machine drain too, but they have failed.
+    boolean followsDrain = kind == Kind.SERVER || !changed.failed().containsAll(changed.draining());
+    return spread(
+        before,
+        changed,
+        followsDrain ? keepFittingCodes(before, changed) : keepCodes(before, changed));
+  }
+
+  /** Returns true if disks join or leave. */
+  public static boolean changesDisks(ClusterMap before, ClusterMap changed) {
+    return !remaining(before, DiskLocation::disk).equals(remaining(changed, DiskLocation::disk));
+  }
+
+  /** Returns true if a store holds so little that its codes may change without a question. */
+  public static boolean isNearlyEmpty(GroupBytes stored) {
+    return stored.total() < NEARLY_EMPTY_BYTES;
+  }
+
+  /** Returns true if machines join or leave, or if disks change that were only folders. */
+  private boolean isRebuilt(ClusterMap before, ClusterMap changed) {
+    return changesDisks(before, changed)
+        && (!before.activeDomains().hasSeparateDrives()
+            || (kind != Kind.SERVER
+                && !remaining(before, DiskLocation::node)
+                    .equals(remaining(changed, DiskLocation::node))));
+  }
+
+  private static <T> Set<T> remaining(ClusterMap map, Function<DiskLocation, T> name) {
+    return map.remainingDisks().stream().map(name).collect(Collectors.toSet());
   }
 
   /**
-   * Returns the map that follows {@code before} without the owner's consent to other codes. Further
-   * disks and machines re-encode the stored data only if the present codes would defeat their
-   * purpose: if the store would still survive no failed drive or no lost AZ, or would lose space or
-   * protection. Any other gain becomes an {@link #offer}.
-   *
-   * @param planned the result of {@link #plan(ClusterMap, ClusterMap)}
+   * Decides how widely the groups of a cluster are spread after its disks or codes have changed. If
+   * machines leave, it becomes like a new cluster. Otherwise it survives at least as much as
+   * before.
    */
-  public ClusterMap withoutConsent(
-      ClusterMap before, ClusterMap changed, ClusterMap planned, GroupBytes stored) {
-    var present = shape(before);
-    var best = shape(planned);
-    // A third machine that follows the second directly must not have the data re-encoded twice.
-    long pendingBytes = present.reencodedBytes(stored);
-    long furtherBytes = best.reencodedBytes(stored) - pendingBytes;
-    if (!onlyAdds(before, changed) || furtherBytes < Math.max(NOTABLE_BYTES, pendingBytes)) {
+  private ClusterMap spread(ClusterMap before, ClusterMap changed, ClusterMap planned) {
+    if (!changesDisks(before, changed) && planned.codes().equals(before.codes())) {
       return planned;
     }
+    boolean staysWhole =
+        remaining(changed, DiskLocation::node).containsAll(remaining(before, DiskLocation::node))
+            && shape(planned).schemes().equals(shape(before).schemes());
+    return recorded(
+        before,
+        staysWhole
+            ? withProtectionOf(planned, withProtectionOf(planned, before))
+            : withProtectionOfNewStore(planned));
+  }
+
+  /**
+   * Returns the next map, in which moves lead the groups to their protection. The previous release
+   * could not read that record, so the first one waits for a join, which ends the way back.
+   */
+  private ClusterMap recorded(ClusterMap before, ClusterMap planned) {
+    boolean mayRecord =
+        !protections(before).isEmpty()
+            || !remaining(before, DiskLocation::node)
+                .containsAll(remaining(planned, DiskLocation::node));
+    var next = mayRecord ? planned : withProtections(planned, List.of());
+    return following(before, rebalancing(before, next));
+  }
+
+  private ClusterMap rebalancing(ClusterMap before, ClusterMap map) {
+    return kind == Kind.SERVER || before.groups().isEmpty()
+        ? map
+        : map.next(map.disks(), map.groups(), map.draining(), true, map.failed());
+  }
+
+  /** Returns the next map with the codes of a new store, if the remaining disks allow any. */
+  private ClusterMap chooseAll(ClusterMap before, ClusterMap changed) throws ConfigException {
+    ClusterMap planned;
     try {
-      var kept = keepCodes(before, changed);
-      var after = shape(kept);
-      boolean suffices =
-          (after.survivesDrive() || !best.survivesDrive())
-              && (kind == Kind.SERVER || after.survivesAz() || !best.survivesAz())
-              && after.lostClass(best).isEmpty()
-              && after.lostProtection(present).isEmpty()
-              && after.usableBytes() >= Math.min(present.usableBytes(), best.usableBytes());
-      return suffices ? kept : planned;
+      planned = choose(changed, _ -> false, ofNewStore(changed));
     } catch (ConfigException _) {
-      // The disks cannot provide the present codes any more.
-      return planned;
+      planned = keepCodes(before, changed);
     }
+    return recorded(before, withProtectionOfNewStore(planned));
   }
 
-  /** Returns true if disks join, and none leave. */
-  public static boolean onlyAdds(ClusterMap before, ClusterMap changed) {
-    var earlier = before.remainingDisks().stream().map(DiskLocation::disk).toList();
-    var later = changed.remainingDisks().stream().map(DiskLocation::disk).toList();
-    return later.size() > earlier.size() && Set.copyOf(later).containsAll(earlier);
+  /** Returns the next map, in which only codes change that the remaining disks cannot provide. */
+  private ClusterMap keepFittingCodes(ClusterMap before, ClusterMap changed)
+      throws ConfigException {
+    var present = new ClassPlanner(before, attainable(before));
+    var demands = ofNewStore(changed);
+    // A class that survives no AZ yet need not begin to.
+    var kept =
+        new ClassPlanner(
+            labelled(changed),
+            demands.withoutAzDemand(
+                name -> present.config().classes().get(name).survivesAzsCount() == 0),
+            true);
+    Predicate<String> fits =
+        name -> kept.fits(name, stripes -> changed.keepsSpare() && present.hasSpare(stripes));
+    try {
+      return kind != Kind.SERVER && config.classes().keySet().stream().allMatch(fits)
+          ? keepCodes(before, changed)
+          : following(before, choose(changed, fits, demands));
+    } catch (ConfigException impossible) {
+      if (changed.draining().isEmpty()) {
+        throw impossible;
+      }
+      // A drain that cannot finish must not keep the store from starting.
+      return keepCodes(before, changed);
+    }
   }
 
   /** Gives a drive that has replaced a smaller or larger drive its share of the data. */
@@ -304,19 +452,36 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
     return !map.draining().containsAll(map.failed());
   }
 
-  /** Returns the next map, in which only newly configured classes get codes. */
+  /**
+   * Returns the next map, in which only those classes get codes that are newly configured, or whose
+   * new settings rule their codes out.
+   */
   public ClusterMap keepCodes(ClusterMap before, ClusterMap changed) throws ConfigException {
+    var names = config.classes().keySet();
     if (kind == Kind.SERVER) {
-      return following(
-          before, provide(new ClassPlanner(labelled(changed), config), config.classes().keySet()));
+      return following(before, provide(new ClassPlanner(labelled(changed), config), names));
     }
-    var map = labelled(changed).withCodes(changed.codes().or(() -> Optional.of(ChosenCodes.NONE)));
-    return following(
-        before, provide(new ClassPlanner(map, attainable(changed)), config.classes().keySet()));
+    var codes = changed.codes().orElse(ChosenCodes.NONE);
+    var map = labelled(changed).withCodes(Optional.of(codes));
+    var present = new ClassPlanner(map, attainable(map));
+    Predicate<String> stays =
+        name ->
+            config.classes().get(name).scheme().isPresent()
+                || (codes.byClass().containsKey(name) && present.fits(name, _ -> false));
+    if (!codes.byClass().isEmpty() && !names.stream().allMatch(stays) && !awaitsDisks(map)) {
+      var wanted = forNewStore(map, codes.parities(), ofNewStore(map));
+      var schemes = new HashMap<>(codes.byClass());
+      names.stream()
+          .filter(stays.negate())
+          .forEach(name -> schemes.put(name, wanted.kinds(name).schemes()));
+      map = map.withCodes(Optional.of(codes.withSchemes(schemes)));
+    }
+    return following(before, provide(new ClassPlanner(map, attainable(map)), names));
   }
 
   /**
-   * Plans that disks give up their data, with narrower codes if the others are too few.
+   * Plans that disks give up their data. The codes change only if the other disks are too few or
+   * too small for them.
    *
    * @param acceptsLessProtection true if the store may survive fewer failures afterwards
    */
@@ -329,7 +494,7 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
       return new Relocation.Result.Refused(
           "a store needs at least two disks; add another drive first");
     }
-    var result = replan(map, marked);
+    var result = replan(map, marked, stored);
     if (!(result instanceof Relocation.Result.Planned(var planned))) {
       return result;
     }
@@ -346,7 +511,7 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
     var withoutFailed = marked.next(map.disks(), map.groups(), draining, map.balancing(), Set.of());
     var end =
         awaitsDisks(marked)
-                && replan(withoutFailed, withoutFailed)
+                && replan(withoutFailed, withoutFailed, stored)
                     instanceof Relocation.Result.Planned(var healed)
             ? shape(healed)
             : after;
@@ -365,7 +530,6 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
   }
 
   private static String remedy(ClusterMap marked) {
-
     return awaitsDisks(marked)
         ? "the codes can become narrower when the failed disks are replaced, drained or removed"
         : "add a drive of the same device class first, or configure a narrower scheme";
@@ -373,29 +537,42 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
 
   /**
    * Plans that draining disks stay. That has no preview, so the store takes the codes for all disks
-   * only if it is re-encoding anyway, or if they survive more failures.
+   * only if the drain was about to re-encode most of its data anyway.
    */
-  public Relocation.Result cancelDrain(ClusterMap map, Collection<DiskId> disks) {
+  public Relocation.Result cancelDrain(
+      ClusterMap map, Collection<DiskId> disks, GroupBytes stored) {
     var result = Relocation.cancelDrain(map, disks);
     if (!(result instanceof Relocation.Result.Planned(var kept))) {
       return result;
     }
     // Groups that were created during the drain lack these disks.
     var changed = map.next(kept.disks(), kept.groups(), kept.draining(), true, kept.failed());
-    var replanned = replan(map, changed);
     var present = shape(changed);
     var used = present.schemes();
-    return replanned instanceof Relocation.Result.Planned(var planned)
-            && !shape(planned).schemes().equals(used)
-            && map.activeGroups().stream().allMatch(group -> used.contains(group.scheme()))
-            && present.lostProtection(shape(planned)).isEmpty()
-        ? new Relocation.Result.Planned(changed)
-        : replanned;
+    try {
+      var renewed = awaitsDisks(changed) ? changed : chooseAll(map, changed);
+      boolean takesOtherCodes =
+          isNearlyEmpty(stored)
+              ? map.activeGroups().stream().anyMatch(group -> !used.contains(group.scheme()))
+                  || present.lostProtection(shape(renewed)).isPresent()
+              : 2 * present.reencodedBytes(stored) > stored.total();
+      return new Relocation.Result.Planned(takesOtherCodes ? renewed : changed);
+    } catch (ConfigException impossible) {
+      return new Relocation.Result.Refused(Failures.describe(impossible));
+    }
   }
 
-  private Relocation.Result replan(ClusterMap before, ClusterMap changed) {
+  /** Returns the map for a drain that the owner agrees to. */
+  private Relocation.Result replan(ClusterMap before, ClusterMap changed, GroupBytes stored) {
+    if (awaitsDisks(changed)) {
+      return new Relocation.Result.Planned(changed);
+    }
     try {
-      var planned = awaitsDisks(changed) ? before : plan(before, changed);
+      var planned = spread(before, changed, keepFittingCodes(before, changed));
+      if ((isNearlyEmpty(stored) && isRebuilt(before, changed))
+          || shape(planned).shortage(stored).isPresent()) {
+        planned = chooseAll(before, changed);
+      }
       return new Relocation.Result.Planned(planned.equals(before) ? changed : planned);
     } catch (ConfigException impossible) {
       return new Relocation.Result.Refused(Failures.describe(impossible));
@@ -411,28 +588,38 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
     return kind == Kind.SERVER ? config : new ClassPlanner(map, config).attainable();
   }
 
-  private ClusterMap choose(
-      ClusterMap before, ClusterMap changed, Set<String> names, PlannerConfig demands)
+  /**
+   * Returns the settings for new codes. A cluster begins as one machine, so surviving an AZ is a
+   * goal and not a condition.
+   */
+  private PlannerConfig ofNewStore(ClusterMap map) {
+    return kind == Kind.SERVER
+        ? config
+        : new ClassPlanner(
+                new ClusterMap(map.cluster(), 0, map.remainingDisks(), List.of())
+                    .withCodes(Optional.of(ChosenCodes.NONE)),
+                config)
+            .attainable();
+  }
+
+  /** Returns the map in which the classes that keep no codes have those of a new store. */
+  private ClusterMap choose(ClusterMap map, Predicate<String> keepsCodes, PlannerConfig demands)
       throws ConfigException {
-    var codes = changed.codes().orElseGet(() -> undecided(Map.of()));
-    boolean isSettled =
-        !codes.byClass().isEmpty()
-            && changed.draining().isEmpty()
-            && before.disks().size() == changed.disks().size()
-            && before.draining().isEmpty();
+    var codes = map.codes().orElseGet(() -> undecided(Map.of()));
+    var kept = new HashMap<>(codes.byClass());
+    if (kept.isEmpty() && !map.activeGroups().isEmpty()) {
+      // Earlier releases have recorded no codes.
+      var present = new ClassPlanner(labelled(map), demands);
+      config.classes().keySet().forEach(name -> kept.put(name, present.kinds(name).schemes()));
+    }
+    kept.keySet().removeIf(name -> !config.classes().containsKey(name) || !keepsCodes.test(name));
     return provide(
-        choosing(
-            before,
-            changed,
-            isSettled && kind != Kind.SERVER
-                ? codes.ofCluster(codes.keepsSpare())
-                : withSpareDecided(codes, changed),
-            demands),
-        names);
+        choosing(map, withSpareDecided(codes, map).withSchemes(kept), demands),
+        config.classes().keySet());
   }
 
   private ChosenCodes undecided(Map<String, Integer> parities) {
-    return new ChosenCodes(Map.of(), false, false, demandsDigest(), parities);
+    return new ChosenCodes(Map.of(), false, false, demandsDigest(), parities, List.of());
   }
 
   /** An owner who has chosen the parity gets a spare shard only by asking for it too. */
@@ -447,14 +634,10 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
                     () -> codes.parity(StorageClassConfig.STANDARD).isEmpty() && needsSpare(map)));
   }
 
-  private ClassPlanner choosing(
-      ClusterMap before, ClusterMap changed, ChosenCodes codes, PlannerConfig demands)
+  private ClassPlanner choosing(ClusterMap map, ChosenCodes codes, PlannerConfig demands)
       throws ConfigException {
-    return new ClassPlanner(
-        labelled(kind == Kind.SERVER ? reweighted(changed) : changed)
-            .withCodes(Optional.of(codes.withSchemes(Map.of()))),
-        demands,
-        Optional.of(new ClassPlanner(before, demands)));
+    var weighted = kind == Kind.SERVER ? reweighted(map) : map;
+    return new ClassPlanner(labelled(weighted).withCodes(Optional.of(codes)), demands, true);
   }
 
   /** Only the settings with which an owner trades space against protection count. */
@@ -522,8 +705,7 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
 
   /**
    * Returns true if RS(6,2) cannot survive the loss of an AZ, however many disks the cluster had.
-   * Two AZs are the exception, because a spare shard would take at least 2.5 bytes for each byte. A
-   * cluster keeps its spare shard when it grows, unless its disks share drives.
+   * Two AZs are the exception, because a spare shard would take at least 2.5 bytes for each byte.
    */
   private boolean needsSpare(ClusterMap map) {
     if (kind == Kind.CONVERTED_CLUSTER && !map.keepsSpare()) {
@@ -534,9 +716,7 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
     if (azs <= THREE_AZS) {
       return azs == THREE_AZS;
     }
-    var planner = new ClassPlanner(map, config);
-    return (map.keepsSpare() && map.domains().hasSeparateDrives())
-        || (disks.size() >= SchemeChoice.PREFERRED_UPLOAD.n()
-            && !planner.survivesAz(SchemeChoice.PREFERRED_UPLOAD));
+    return disks.size() >= SchemeChoice.PREFERRED_UPLOAD.n()
+        && !new ClassPlanner(map, config).survivesAz(SchemeChoice.PREFERRED_UPLOAD);
   }
 }

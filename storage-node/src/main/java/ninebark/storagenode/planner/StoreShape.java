@@ -9,6 +9,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
+import ninebark.storagenode.ChosenCodes.Protection;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
@@ -60,7 +61,7 @@ public final class StoreShape {
     var empty =
         new ClassPlanner(
             new ClusterMap(map.cluster(), 0, map.remainingDisks(), List.of())
-                .withCodes(map.codes()),
+                .withCodes(map.codes().map(codes -> codes.withProtections(List.of()))),
             config);
     var both = List.of(kinds.upload(), kinds.longTerm());
     both.forEach(empty::addGroups);
@@ -75,15 +76,39 @@ public final class StoreShape {
 
   /** Returns the codes that any storage class uses. */
   public Set<Scheme> schemes() {
-    return classes.values().stream()
-        .flatMap(kinds -> Stream.of(kinds.upload().scheme(), kinds.longTerm().scheme()))
-        .collect(Collectors.toSet());
+    return kinds().map(StripeKind::scheme).collect(Collectors.toSet());
   }
 
-  /** Returns the data that has other codes than the chosen codes. */
+  /** Returns what the groups of each of those codes survive. */
+  List<Protection> protections() {
+    Map<Scheme, Protection> found = new LinkedHashMap<>();
+    kinds()
+        .forEach(
+            kind -> found.merge(kind.scheme(), planner.goal(kind).protection(), Protection::and));
+    return List.copyOf(found.values());
+  }
+
+  private Stream<StripeKind> kinds() {
+    return classes.values().stream().flatMap(kinds -> Stream.of(kinds.upload(), kinds.longTerm()));
+  }
+
+  /** Returns the data that lies in groups which no storage class uses. */
   public long reencodedBytes(GroupBytes stored) {
-    var used = schemes();
-    return stored.in(map.groups().stream().filter(group -> !used.contains(group.scheme())));
+    var used =
+        kinds()
+            .distinct()
+            .flatMap(kind -> map.groups(kind).stream())
+            .map(PlacementGroup::id)
+            .collect(Collectors.toSet());
+    return stored.in(map.groups().stream().filter(group -> !used.contains(group.id())));
+  }
+
+  /** Returns what all data of the class STANDARD survives; empty if the disks are too few. */
+  public Optional<FaultTolerance> tolerance() {
+    var kinds = standard();
+    return planner
+        .tolerance(kinds.upload())
+        .flatMap(upload -> planner.tolerance(kinds.longTerm()).map(upload::and));
   }
 
   /** Says how much space is missing for the stored data; empty if it fits, or sizes are unknown. */
@@ -171,13 +196,6 @@ public final class StoreShape {
     return classes.values().stream()
         .flatMap(kinds -> tolerance(kinds.longTerm()).stream())
         .anyMatch(survived -> survived.azs().survived() > 0);
-  }
-
-  /** Returns true if all data of the class STANDARD survives the failure of a drive. */
-  boolean survivesDrive() {
-    var kinds = standard();
-    return planner.survivedDrives(kinds.upload()) > 0
-        && planner.survivedDrives(kinds.longTerm()) > 0;
   }
 
   private int azCount() {

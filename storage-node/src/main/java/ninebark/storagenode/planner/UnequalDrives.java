@@ -19,30 +19,16 @@ import ninebark.storagenode.ChosenCodes.Schemes;
  * goal of durability, and last the most durable.
  */
 final class UnequalDrives {
-  /** A new code must hold this share of what the best code with as much parity holds. */
+  /** A code must hold this share of what the best code with as much parity holds. */
   private static final double GOOD_SHARE = 0.97;
-
-  /** A code in use stays while it holds this share, because a change re-encodes all data. */
-  private static final double KEPT_SHARE = 0.93;
-
-  /** Amounts of space that differ only by rounding. */
-  private static final double SAME_SHARE = 0.999;
 
   /** More parity must leave this share of the space that any code could give. */
   private static final double AFFORDABLE_SHARE = 0.25;
 
-  /**
-   * The bytes of objects that the drives hold with a code, and the AZs or drives that may then
-   * fail.
-   */
-  record Yield(long usableBytes, int survivedAzCount, int survivedDriveCount) {
+  /** The bytes of objects that the drives hold with a code, and the AZs that may then fail. */
+  record Yield(long usableBytes, int survivedAzCount) {
     /** That of a code that the drives cannot provide. */
-    static final Yield NONE = new Yield(0, 0, 0);
-
-    boolean isAtLeast(Yield other) {
-      return (double) usableBytes >= SAME_SHARE * (double) other.usableBytes
-          && survivedAzCount >= other.survivedAzCount;
-    }
+    static final Yield NONE = new Yield(0, 0);
   }
 
   private final Schemes usual;
@@ -65,72 +51,30 @@ final class UnequalDrives {
     this.nines = nines;
   }
 
-  Schemes forNewStore() {
-    return settled(best(one -> isAffordable(one.longTerm())).orElse(usual));
-  }
-
-  /** A store that loses drives needs its space, so it spends none on more parity than it had. */
-  Schemes afterRemoval(Schemes present) {
-    var best =
-        best(one -> isAffordable(one.longTerm()) && one.longTerm().m() <= present.longTerm().m())
-            .orElseGet(this::forNewStore);
-    return settled(mayStay(present, best) ? present : best);
-  }
-
-  /** Returns codes with at least the parity, the tolerance of AZs and the space of before. */
-  Schemes afterAddition(Schemes present, Yield before) {
-    if (bytes(present.upload()) == 0 || bytes(present.longTerm()) == 0) {
-      // A second or third AZ has raised the demands.
-      int parity = before.survivedDriveCount;
-      Predicate<Schemes> isAsSafe =
-          one ->
-              one.longTerm().m() >= parity
-                  && one.upload().m() >= Math.min(parity, present.upload().m())
-                  && isAffordable(one.longTerm());
-      return best(isAsSafe.and(one -> bytes(one.longTerm()) >= (double) before.usableBytes))
-          .or(() -> best(isAsSafe))
-          .map(this::settled)
-          .orElseGet(this::forNewStore);
-    }
+  Schemes choose() {
+    var chosen = best(one -> isAffordable(one.longTerm())).orElse(usual);
+    int azCount = yields.apply(chosen.longTerm()).survivedAzCount;
     return new UnequalDrives(
             usual,
-            yields.andThen(one -> one.survivedAzCount < before.survivedAzCount ? Yield.NONE : one),
+            yields.andThen(one -> one.survivedAzCount < azCount ? Yield.NONE : one),
             nines,
             mostParity)
-        .holding(present, (double) before.usableBytes);
+        .withFreeParity(chosen);
   }
 
-  private Schemes holding(Schemes present, double leastBytes) {
-    int parity = present.longTerm().m();
-    var best =
-        best(one ->
-                hasParityOf(one, present)
-                    && bytes(one.longTerm()) >= leastBytes
-                    && (one.longTerm().m() == parity || isAffordable(one.longTerm())))
-            .or(
-                () ->
-                    possible()
-                        .filter(code -> code.m() >= parity)
-                        .max(Comparator.comparingDouble(this::bytes))
-                        .map(this::withUploadCode))
-            .orElse(present);
-    return bytes(present.longTerm()) >= leastBytes
-            && (mayStay(present, best) || nines.applyAsDouble(best) < nines.applyAsDouble(present))
-        ? present
-        : best;
-  }
-
-  /** Takes further parity that costs no space now, so that it need not be offered later. */
-  private Schemes settled(Schemes chosen) {
-    return afterAddition(chosen, yields.apply(chosen.longTerm()));
-  }
-
-  private boolean mayStay(Schemes present, Schemes best) {
-    return usesDrives(present, KEPT_SHARE) && hasParityOf(present, best);
+  /** Takes further parity that costs no space, so that it need not be offered later. */
+  private Schemes withFreeParity(Schemes chosen) {
+    return best(one ->
+            hasParityOf(one, chosen)
+                && bytes(one.longTerm()) >= bytes(chosen.longTerm())
+                && isAffordable(one.longTerm()))
+        .filter(better -> !hasParityOf(chosen, better))
+        .filter(better -> nines.applyAsDouble(better) >= nines.applyAsDouble(chosen))
+        .orElse(chosen);
   }
 
   private Optional<Schemes> best(Predicate<Schemes> isAllowed) {
-    var isCandidate = isAllowed.and(one -> usesDrives(one, GOOD_SHARE));
+    var isCandidate = isAllowed.and(one -> usesDrives(one));
     return Optional.of(usual)
         .filter(isCandidate)
         .or(
@@ -147,7 +91,7 @@ final class UnequalDrives {
     return SchemeChoice.all(1, mostParity).filter(code -> bytes(code) > 0);
   }
 
-  static boolean hasParityOf(Schemes one, Schemes other) {
+  private static boolean hasParityOf(Schemes one, Schemes other) {
     return one.longTerm().m() >= other.longTerm().m() && one.upload().m() >= other.upload().m();
   }
 
@@ -158,11 +102,11 @@ final class UnequalDrives {
   }
 
   /** The code of uploads must reach as much of the drives, or uploads would stop too early. */
-  private boolean usesDrives(Schemes schemes, double share) {
+  private boolean usesDrives(Schemes schemes) {
     var code = schemes.longTerm();
     return bytes(code) > 0
-        && bytes(code) >= share * mostBytes(other -> other.m() == code.m())
-        && shardBytes(schemes.upload()) >= share * shardBytes(code);
+        && bytes(code) >= GOOD_SHARE * mostBytes(other -> other.m() == code.m())
+        && shardBytes(schemes.upload()) >= GOOD_SHARE * shardBytes(code);
   }
 
   private Schemes withUploadCode(Scheme code) {
@@ -170,7 +114,7 @@ final class UnequalDrives {
         new Schemes(
             Scheme.rs(Math.min(code.k(), SchemeChoice.MAX_UPLOAD_SHARDS - code.m()), code.m()),
             code);
-    return usesDrives(narrow, GOOD_SHARE) ? narrow : new Schemes(code, code);
+    return usesDrives(narrow) ? narrow : new Schemes(code, code);
   }
 
   private double mostBytes(Predicate<Scheme> isCompared) {

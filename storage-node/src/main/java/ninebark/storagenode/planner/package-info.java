@@ -13,6 +13,6 @@
  *
  * <p>A plan is nothing but the next cluster map. Workers derive their steps from that map, so a
  * change continues after any interruption. Other codes mean that all data must be re-encoded, so a
- * store keeps its codes where it can, and only offers better ones to its owner.
+ * store keeps its codes unless it is nearly empty, and only offers better ones to its owner.
  */
 package ninebark.storagenode.planner;

@@ -144,7 +144,7 @@ class StorePlannerTest {
     }
     store.map = store.map.withDisks(disks);
     store.finish(store.planner.plan(store.map));
-    assertThat(store.planner.offer(store.map).orElseThrow()).contains("would hold");
+    assertThat(store.planner.offer(store.map).orElseThrow().reason()).contains("would hold");
     store.changeCodes(store.planner);
     assertThat(store.filledBytes()).isGreaterThan(0.9 * store.bestBytes());
   }
@@ -159,7 +159,9 @@ class StorePlannerTest {
             .withDrive(drive);
     store.finish(
         store.planner.plan(
-            store.map, PlannedStore.planned(Relocation.add(store.map, List.of(folder)))));
+            store.map,
+            PlannedStore.planned(Relocation.add(store.map, List.of(folder))),
+            GroupBytes.NONE));
     assertThat(store.tolerance().drives()).isEqualTo(3);
   }
 
@@ -204,7 +206,7 @@ class StorePlannerTest {
     var disk = store.disksOf(3);
     store.publish(
         PlannedStore.planned(store.planner.drain(store.map, disk, GroupBytes.NONE, false)));
-    store.finish(PlannedStore.planned(store.planner.cancelDrain(store.map, disk)));
+    store.finish(PlannedStore.planned(store.planner.cancelDrain(store.map, disk, GroupBytes.NONE)));
   }
 
   @Test
@@ -215,7 +217,9 @@ class StorePlannerTest {
             store.planner.drain(store.map, store.disksOf(0), GroupBytes.NONE, true)));
     var narrow = store.code();
     assertThat(store.map.isWeakerThanUploads(narrow, List.of(store.code()))).isFalse();
-    store.finish(PlannedStore.planned(store.planner.cancelDrain(store.map, store.disksOf(0))));
+    store.finish(
+        PlannedStore.planned(
+            store.planner.cancelDrain(store.map, store.disksOf(0), GroupBytes.NONE)));
     assertThat(store.map.isWeakerThanUploads(narrow, List.of(store.code()))).isTrue();
   }
 
@@ -224,6 +228,7 @@ class StorePlannerTest {
   void equal_drives_and_machines_lower_neither_protection_nor_space(String layout)
       throws ConfigException {
     var store = new PlannedStore(layout);
+    store.storedBytes = PlannedStore.TB;
     boolean isCluster = layout.contains("/");
     for (int step = 2; step < (isCluster ? 6 : 11); step++) {
       var before = store.planner.shape(store.map);
@@ -267,7 +272,8 @@ class StorePlannerTest {
     store.drain(store.disksOf(1));
     var earlier = store.map.groups(StripeKind.of(store.code()));
     store.publish(
-        store.planner.plan(store.map, PlannedStore.planned(Relocation.add(store.map, second))));
+        store.planner.plan(
+            store.map, PlannedStore.planned(Relocation.add(store.map, second)), GroupBytes.NONE));
     assertThat(Relocation.next(store.map, _ -> true, Integer.MAX_VALUE).orElse(store.map).groups())
         .containsAll(earlier);
   }
@@ -284,7 +290,7 @@ class StorePlannerTest {
     var other = new StorePlanner(PlannedStore.config(parity(2)), store.planner.kind());
     assertThat(store.planner.offer(store.map)).isEmpty();
     assertThat(other.plan(store.map)).isSameAs(store.map);
-    assertThat(other.offer(store.map).orElseThrow()).contains("a parity of 2");
+    assertThat(other.offer(store.map).orElseThrow().reason()).contains("a parity of 2");
     assertThat(
             other.changeCodes(store.map, Map.of("STANDARD", 2), GroupBytes.NONE, false).toString())
         .contains("--accept-less-protection");
@@ -306,7 +312,7 @@ class StorePlannerTest {
   void a_further_drive_changes_no_code_but_leads_to_an_offer() throws ConfigException {
     var store = new PlannedStore("8 8 8 8 8 8");
     store.add(0, "8");
-    assertThat(store.planner.offer(store.map))
+    assertThat(store.planner.offer(store.map).map(StorePlanner.Offer::reason))
         .contains("RS(4,3) would hold 14 % more than the present code RS(3,3)");
     store.changeCodes(store.planner);
     assertThat(store.code()).hasToString("RS(4,3)");
@@ -341,12 +347,24 @@ class StorePlannerTest {
   }
 
   @Test
-  void a_second_machine_brings_the_codes_that_survive_the_loss_of_a_machine()
+  void a_second_machine_brings_the_codes_that_survive_its_loss_when_the_owner_agrees()
       throws ConfigException {
     var store = new PlannedStore("8 8 8 8 8 8 8 8 / 8 8 8 8");
     store.drain(store.disksOf(1));
     store.storedBytes = PlannedStore.TB;
+    var code = store.code();
     store.add(1, "8 8 8 8 8 8 8 8");
+    assertThat(store.code()).isEqualTo(code);
+    assertThat(store.disksOf(1))
+        .as("the data would be lost with either machine")
+        .allMatch(
+            disk ->
+                store.map.groupsUsing(disk).stream()
+                    .noneMatch(group -> group.scheme().equals(code)));
+    assertThat(store.planner.offer(store.map).orElseThrow().isNeeded()).isTrue();
+
+    store.changeCodes(store.planner);
+    assertThat(store.planner.offer(store.map)).isEmpty();
     assertThat(store.tolerance().azs().survived()).isPositive();
   }
 

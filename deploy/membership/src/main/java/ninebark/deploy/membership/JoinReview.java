@@ -42,11 +42,12 @@ public record JoinReview(Planning planning, Supplier<ClusterMap> map) implements
     }
     var config = planning.config();
     var now = map.get();
-    var ofCluster = planning;
+    var kind = planning.kind();
     if (now.domains().isSingleServer()) {
       now = ClusterPlan.ofFirstMember(now, config, inviter.name(), inviter.az());
-      ofCluster = new Planning(planning.index(), config, StorePlanner.Kind.CLUSTER);
+      kind = StorePlanner.Kind.CLUSTER;
     }
+    var ofCluster = new Planning(planning.index(), config, kind, next::voterAzs);
     try {
       var disks = Addition.disks(drives, joining.name(), joining.az(), config);
       var result = Addition.of(ofCluster, now, MemberMap.follow(now, next, disks).orElseThrow());

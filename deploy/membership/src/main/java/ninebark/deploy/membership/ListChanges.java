@@ -157,11 +157,9 @@ public record ListChanges(
     return removeMember(machine);
   }
 
-  /**
-   * The removal of a failed machine can narrow the codes, to which only a drain asks for consent.
-   */
+  /** The other machines may be too few for the codes, and only a drain asks for narrower ones. */
   private Optional<String> lostProtection(ClusterMap map, Machine machine) throws IOException {
-    var planner = changes.planning().planner();
+    var planning = changes.planning();
     var changed = MemberMap.follow(map, member.machines().with(machine.removed()), List.of());
     // If its data has found other places, the removal itself takes nothing away.
     if (changed.isEmpty()
@@ -169,7 +167,8 @@ public record ListChanges(
       return Optional.empty();
     }
     try {
-      return planner.shape(planner.plan(map, changed.get())).lostProtection(planner.shape(map));
+      var planner = planning.planner();
+      return planner.shape(planning.plan(map, changed.get())).lostProtection(planner.shape(map));
     } catch (ConfigException impossible) {
       return Optional.of(Failures.describe(impossible));
     }

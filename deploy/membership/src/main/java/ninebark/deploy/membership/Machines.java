@@ -2,6 +2,7 @@ package ninebark.deploy.membership;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -281,13 +282,21 @@ public record Machines(List<Machine> all) {
 
   /** Returns the least number of replicas that vote once all members have joined. */
   public int voterCount() {
-    var chosenAzs = members().stream().filter(Machines::isChosenVoter).map(Machine::az).toList();
-    long otherAzCount =
-        members(ProcessRole.INDEX).stream()
-            .map(Machine::az)
-            .distinct()
-            .filter(az -> !chosenAzs.contains(az))
-            .count();
-    return Math.max(chosenAzs.size(), (int) Math.min(MAX_VOTERS, chosenAzs.size() + otherAzCount));
+    return voterAzs(Set.of()).size();
+  }
+
+  /** Returns the AZ of each of those replicas, if some machines were no members. */
+  List<String> voterAzs(Set<String> absent) {
+    var replicas =
+        members(ProcessRole.INDEX).stream().filter(one -> !absent.contains(one.name())).toList();
+    var azs =
+        new ArrayList<>(
+            replicas.stream().filter(Machines::isChosenVoter).map(Machine::az).toList());
+    for (var replica : replicas) {
+      if (azs.size() < MAX_VOTERS && !azs.contains(replica.az())) {
+        azs.add(replica.az());
+      }
+    }
+    return azs;
   }
 }

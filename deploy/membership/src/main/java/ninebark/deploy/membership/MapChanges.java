@@ -197,7 +197,8 @@ public record MapChanges(
         config,
         machines.get().isConverted()
             ? StorePlanner.Kind.CONVERTED_CLUSTER
-            : StorePlanner.Kind.CLUSTER);
+            : StorePlanner.Kind.CLUSTER,
+        absent -> machines.get().voterAzs(absent));
   }
 
   /** Returns the next map, or the same map. */

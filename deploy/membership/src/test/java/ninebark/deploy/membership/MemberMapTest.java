@@ -27,6 +27,7 @@ import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.placement.ClusterMapChange;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.FaultTolerance;
+import ninebark.storagenode.planner.GroupBytes;
 import ninebark.storagenode.planner.StorePlanner;
 import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.BeforeEach;
@@ -69,7 +70,9 @@ class MemberMapTest {
             .toList();
     var added = MemberMap.follow(map, machines, disks).orElseThrow();
     assertThat(ClusterMapChange.refusal(map, added)).isEmpty();
-    map = new StorePlanner(CONFIG.planner(), StorePlanner.Kind.CLUSTER).plan(map, added);
+    map =
+        new StorePlanner(CONFIG.planner(), StorePlanner.Kind.CLUSTER)
+            .plan(map, added, GroupBytes.NONE);
     assertThat(new StorePlanner(CONFIG.planner(), StorePlanner.Kind.CLUSTER).plan(map))
         .as("a restart changes nothing")
         .isEqualTo(map);

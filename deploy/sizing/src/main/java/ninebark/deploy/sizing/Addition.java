@@ -14,6 +14,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.planner.DeviceClasses;
+import ninebark.storagenode.planner.StorePlanner;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -21,8 +22,13 @@ import ninebark.storagenode.units.Amounts;
  *
  * @param movedBytes an estimate of the data that moves to them without being re-encoded
  * @param shortage present if the stored data would not fit into the new codes
+ * @param neededCodes present if the store keeps its codes, although it needs others
  */
-public record Addition(ChangePreview preview, long movedBytes, Optional<String> shortage) {
+public record Addition(
+    ChangePreview preview,
+    long movedBytes,
+    Optional<String> shortage,
+    Optional<String> neededCodes) {
 
   /** The drives of a request for a forecast. */
   public record Request(List<Drive> drives) {}
@@ -48,8 +54,12 @@ public record Addition(ChangePreview preview, long movedBytes, Optional<String> 
       throws IOException, ConfigException {
     var planner = planning.planner();
     var stored = planning.stored();
-    var next = planner.withoutConsent(now, changed, planner.plan(now, changed), stored);
+    var next = planner.plan(now, changed, stored);
     var preview = ChangePreview.of(planning, now, next, stored);
+    if (StorePlanner.isNearlyEmpty(stored) && keepsProtection(planner, now, changed)) {
+      // Only the codes of a new store have less parity, and this store is still being set up.
+      preview = preview.withoutLostProtection();
+    }
     var weights =
         next.remainingDisks().stream()
             .collect(
@@ -62,7 +72,13 @@ public record Addition(ChangePreview preview, long movedBytes, Optional<String> 
     return new Addition(
         preview,
         (long) (newShare * (double) keptBytes),
-        preview.lostSpace().flatMap(_ -> planner.shape(next).shortage(stored)));
+        preview.lostSpace().flatMap(_ -> planner.shape(next).shortage(stored)),
+        planner.need(next));
+  }
+
+  private static boolean keepsProtection(StorePlanner planner, ClusterMap now, ClusterMap changed) {
+    var before = planner.shape(now);
+    return planner.shape(changed).lostProtection(before).isEmpty();
   }
 
   public String text() {
@@ -70,6 +86,11 @@ public record Addition(ChangePreview preview, long movedBytes, Optional<String> 
         + (movedBytes > 0
             ? "About %s of data will move to the new drives.%n".formatted(Amounts.bytes(movedBytes))
             : "")
+        + neededCodes
+            .map(
+                "NOTE: %s. When all new machines have joined, run 'ninebark disk codes'.%n"
+                    ::formatted)
+            .orElse("")
         + shortage.map("This cannot finish: %s.%n"::formatted).orElse("");
   }
 }

@@ -35,7 +35,7 @@ public record CodeChange(ChangePreview preview, List<String> otherClasses, boole
         after.entrySet().stream()
             .map(one -> one.getKey() + " gets " + one.getValue().longTerm())
             .toList(),
-        !next.codes().equals(now.codes()));
+        !next.codes().equals(now.codes()) || !next.groups().equals(now.groups()));
   }
 
   String text(boolean isApplied) {

@@ -21,6 +21,7 @@ import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.planner.GroupBytes;
 import ninebark.storagenode.planner.StorageClassConfig;
+import ninebark.storagenode.planner.StorePlanner;
 
 /**
  * The admin endpoints by which an owner changes the codes of a store: {@code GET /codes/forecast}
@@ -36,10 +37,13 @@ public final class CodeEndpoints {
   private final Planning planning;
 
   /** The last offer, with the parts of the map on which it depends. */
-  private record Offer(
-      Optional<ChosenCodes> codes, List<DiskLocation> disks, Optional<String> text) {}
+  private record Known(
+      Optional<ChosenCodes> codes,
+      List<DiskLocation> disks,
+      boolean isBalancing,
+      Optional<StorePlanner.Offer> offer) {}
 
-  private volatile Offer last = new Offer(Optional.empty(), List.of(), Optional.empty());
+  private volatile Known last = new Known(Optional.empty(), List.of(), false, Optional.empty());
 
   public CodeEndpoints(CurrentClusterMap map, Planning planning) {
     this.map = map;
@@ -54,27 +58,35 @@ public final class CodeEndpoints {
 
   /**
    * Says why the owner may want other codes. They are searched only after disks or codes have
-   * changed.
+   * changed, and when the moves that follow have ended.
    */
-  public Optional<String> offer() {
+  public Optional<StorePlanner.Offer> offer() {
     var now = map.get();
     if (isChanging(now)) {
       return Optional.empty();
     }
     var known = last;
-    if (!known.codes.equals(now.codes()) || !known.disks.equals(now.disks())) {
-      try {
-        known = new Offer(now.codes(), now.disks(), planning.planner().offer(now));
-      } catch (ConfigException unusable) {
-        known = new Offer(now.codes(), now.disks(), Optional.of(Failures.describe(unusable)));
-      }
+    var disks = now.remainingDisks();
+    if (!known.codes.equals(now.codes())
+        || !known.disks.equals(disks)
+        || known.isBalancing != now.balancing()) {
+      known = new Known(now.codes(), disks, now.balancing(), search(now));
       last = known;
     }
-    return known.text;
+    return known.offer;
   }
 
+  private Optional<StorePlanner.Offer> search(ClusterMap now) {
+    try {
+      return planning.planner().offer(now);
+    } catch (ConfigException unusable) {
+      return Optional.of(new StorePlanner.Offer(Failures.describe(unusable), false));
+    }
+  }
+
+  /** Disks that have failed and drain will not return, so the codes need not wait for them. */
   private static boolean isChanging(ClusterMap now) {
-    return !now.failed().isEmpty() || !now.draining().isEmpty();
+    return !now.failed().equals(now.draining());
   }
 
   private Response respond(Request request, boolean applies) throws IOException {

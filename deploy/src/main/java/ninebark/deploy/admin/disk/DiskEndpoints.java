@@ -279,7 +279,8 @@ public record DiskEndpoints(
               .formatted(name(failing.get())));
     }
     var planner = planning.planner();
-    return change(now -> planner.cancelDrain(now, ids));
+    var stored = planning.stored();
+    return change(now -> planner.cancelDrain(now, ids, stored));
   }
 
   /**

@@ -125,7 +125,7 @@ public final class NodeCommand extends CommandGroup {
       name = "invite",
       description = {
         "Print a token with which a new machine joins this server or its cluster.",
-        "If the data cannot survive the loss of a machine yet, the join re-encodes all of it."
+        "After the last join, 'ninebark disk codes' shows whether the data needs other codes."
       })
   int invite(@Mixin InviteOptions options, @Mixin AdminOptions server)
       throws IOException, InterruptedException {

@@ -25,6 +25,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.fixture.PlannedStore;
 import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.planner.GroupBytes;
 import ninebark.storagenode.planner.StorePlanner;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,7 +106,7 @@ class ClusterPlanTest {
       var grown = Relocation.add(map, disks.subList(0, step.getKey()));
       map =
           new StorePlanner(config.planner(), StorePlanner.Kind.SERVER)
-              .plan(map, ((Relocation.Result.Planned) grown).map());
+              .plan(map, ((Relocation.Result.Planned) grown).map(), GroupBytes.NONE);
       assertThat(ClusterPlan.classes(map, config).longTermKinds().get("STANDARD"))
           .hasToString(step.getValue());
     }

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.durability.Nines;
+import ninebark.storagenode.planner.StorePlanner;
 
 /**
  * The part of the computed durability that {@code status} shows.
@@ -20,7 +21,7 @@ public record DurabilityStatus(
     List<Shortfall> belowGoal,
     Optional<Figures> figures,
     Set<Scheme> earlierSchemes,
-    Optional<String> offer) {
+    Optional<StorePlanner.Offer> offer) {
   static final DurabilityStatus OK =
       new DurabilityStatus(Duration.ZERO, List.of(), Optional.empty(), Set.of(), Optional.empty());
 
@@ -40,7 +41,7 @@ public record DurabilityStatus(
    */
   public record Shortfall(String classes, Nines nines, Nines goal, String advice) {}
 
-  public DurabilityStatus withOffer(Optional<String> text) {
-    return new DurabilityStatus(rebuildTime, belowGoal, figures, earlierSchemes, text);
+  public DurabilityStatus withOffer(Optional<StorePlanner.Offer> other) {
+    return new DurabilityStatus(rebuildTime, belowGoal, figures, earlierSchemes, other);
   }
 }

@@ -708,6 +708,12 @@ public enum FindingText {
       "some data is still stored with {RS(4,2)}, which survives fewer failures than the present codes",
       "wait: it is re-encoded automatically",
       PUBLIC),
+  CODES_NEEDED(
+      Level.WARNING,
+      Category.OTHER,
+      "the data needs other codes: {on these machines, the present code RS(10,4) cannot survive the loss of 1 AZ, but RS(7,5) would}",
+      "when all new machines have joined, run 'ninebark disk codes'; it shows the effect, and re-encodes the data if you agree",
+      PUBLIC),
   OTHER_CODES(
       Level.OK,
       Category.NONE,

@@ -792,7 +792,11 @@ final class Findings {
         .offer()
         // Re-encoding would wait for an AZ that is offline.
         .filter(_ -> !nodes.isAzDown())
-        .ifPresent(text -> report(FindingText.OTHER_CODES, text));
+        .ifPresent(
+            offer ->
+                report(
+                    offer.isNeeded() ? FindingText.CODES_NEEDED : FindingText.OTHER_CODES,
+                    offer.reason()));
     for (var one : snapshot.trouble().durability().belowGoal()) {
       report(FindingText.BELOW_GOAL, one.classes(), one.nines(), one.goal(), one.advice());
     }

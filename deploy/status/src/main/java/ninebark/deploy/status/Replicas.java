@@ -3,14 +3,13 @@ package ninebark.deploy.status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.raft.client.IndexVoters;
+import ninebark.storagenode.placement.FaultTolerance;
 
 /** The known state of the index replicas. */
 sealed interface Replicas {
@@ -93,19 +92,7 @@ sealed interface Replicas {
 
     /** Returns how many failure domains may fail while all replicas work, the fullest first. */
     int survived(Function<Replica, String> domain) {
-      var largestFirst =
-          all.stream()
-              .collect(Collectors.groupingBy(domain, Collectors.counting()))
-              .values()
-              .stream()
-              .sorted(Comparator.reverseOrder())
-              .toList();
-      long left = all.size();
-      int count = 0;
-      while (count < largestFirst.size() && left - largestFirst.get(count) > all.size() / 2) {
-        left -= largestFirst.get(count++);
-      }
-      return count;
+      return FaultTolerance.survivedByMajority(all.stream().map(domain).toList());
     }
 
     boolean hasMajority() {

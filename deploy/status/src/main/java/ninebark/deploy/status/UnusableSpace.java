@@ -14,7 +14,7 @@ import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.Capacity;
-import ninebark.storagenode.placement.FaultTolerance;
+import ninebark.storagenode.placement.SpreadGoals;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -37,13 +37,14 @@ final class UnusableSpace {
             .only(
                 disk ->
                     kind.deviceClass().isEmpty() || kind.deviceClass().equals(disk.deviceClass()));
-    var capacity = new Capacity(tree, disk -> diskBytes.applyAsLong(disk.disk()));
+    var capacity = Capacity.of(tree, disk -> diskBytes.applyAsLong(disk.disk()));
     if (!capacity.isUnequal() || !map.draining().isEmpty() || map.groups(kind).isEmpty()) {
       return Optional.empty();
     }
     var code = kind.scheme();
-    var survived = FaultTolerance.of(map.groups(kind).subList(0, 1), map.domains());
-    long usableBytes = capacity.usableBytes(code, survived, map.keepsSpare());
+    var goals = new SpreadGoals(map);
+    var goal = goals.of(goals.kept(code), tree.folders());
+    long usableBytes = capacity.usableBytes(goal);
     long unusedBytes = capacity.rawBytes() - usableBytes / code.k() * code.n();
     if ((double) unusedBytes < NOTABLE_SHARE * (double) capacity.rawBytes()) {
       return Optional.empty();
@@ -61,9 +62,7 @@ final class UnusableSpace {
         new DiskLocation(FURTHER_DISK, machine, machine, az.name(), largestBytes)
             .withDrive(new Drive("", "", "", "", DeviceClass.HDD, largestBytes)));
     long gainedBytes =
-        new Capacity(tree.with(folders), _ -> largestBytes)
-                .usableBytes(code, survived, map.keepsSpare())
-            - usableBytes;
+        Capacity.of(tree.with(folders), _ -> largestBytes).usableBytes(goal) - usableBytes;
     var purchase =
         (double) gainedBytes < NOTABLE_SHARE * (double) largestBytes
             ? "add drives to each of the smallest machines"

@@ -82,6 +82,15 @@ public final class ClusterPlan {
       return shape.asNewStore().map(map -> new Standard(map, classes));
     }
 
+    private FaultTolerance tolerance() {
+      var name = StorageClasses.STANDARD;
+      return FaultTolerance.of(
+          Stream.of(classes.kind(name), classes.longTermKinds().get(name))
+              .flatMap(kind -> map.groups(kind).stream())
+              .toList(),
+          map.domains());
+    }
+
     /** Returns the bytes of objects that the store holds. */
     public long usableBytes(NinebarkConfig config) {
       return new ClassPlanner(map, config.planner())
@@ -176,6 +185,19 @@ public final class ClusterPlan {
 
   /** Returns a sentence on the codes of STANDARD and on what both of them survive. */
   public static String description(Standard standard, boolean hasLocalDisks) {
+    var survived = standard.tolerance();
+    return description(
+        standard,
+        hasLocalDisks ? survived.descriptionOfDrives() : survived.description(),
+        hasLocalDisks);
+  }
+
+  /** Returns the same for a cluster, with other words on what it survives. */
+  public static String description(Standard standard, String survives) {
+    return description(standard, survives, /* hasLocalDisks= */ false);
+  }
+
+  private static String description(Standard standard, String survives, boolean hasLocalDisks) {
     var longTerm = standard.classes.longTermKinds().get(StorageClasses.STANDARD).scheme();
     var map = standard.map;
     var upload = standard.classes.kind(StorageClasses.STANDARD);
@@ -193,15 +215,10 @@ public final class ClusterPlan {
               .collect(Collectors.joining("; after a day "))
           + compressed;
     }
-    var survived =
-        FaultTolerance.of(
-            Stream.of(upload, later).flatMap(kind -> map.groups(kind).stream()).toList(),
-            map.domains());
-
     return on
         + upload.scheme()
         + (later.equals(upload) ? " " : ", after a day " + longTerm + ", ")
-        + (hasLocalDisks ? survived.descriptionOfDrives() : survived.description())
+        + survives
         + among
         + compressed;
   }

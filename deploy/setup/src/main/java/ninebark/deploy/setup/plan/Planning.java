@@ -2,10 +2,14 @@ package ninebark.deploy.setup.plan;
 
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.failure.ConfigException;
@@ -14,9 +18,23 @@ import ninebark.storagenode.planner.StorePlanner;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the {@link StorePlanner} with the configuration and the amount of data of a real store. */
-public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kind) {
+/**
+ * Runs the {@link StorePlanner} with the configuration and the amount of data of a real store.
+ *
+ * @param voters returns the AZ of each voter that the index would have without some machines; none
+ *     on a single server
+ */
+public record Planning(
+    Index index,
+    NinebarkConfig config,
+    StorePlanner.Kind kind,
+    Function<Set<String>, List<String>> voters) {
   private static final Logger LOG = LoggerFactory.getLogger(Planning.class);
+
+  /** Creates a planning that knows no voters, so its previews count only the shards. */
+  public Planning(Index index, NinebarkConfig config, StorePlanner.Kind kind) {
+    this(index, config, kind, _ -> List.of());
+  }
 
   public StorePlanner planner() {
     return new StorePlanner(config.planner(), kind);
@@ -36,18 +54,20 @@ public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kin
 
   /**
    * Returns the map that follows {@code before}, but not with codes that have no room for the
-   * stored data or that need consent. The ledger is read only in those rare cases, because it needs
-   * all partitions of the index.
+   * stored data. The ledger is read only if disks or codes change, because it needs all partitions
+   * of the index.
    */
   public ClusterMap plan(ClusterMap before, ClusterMap changed)
       throws IOException, ConfigException {
     var planner = planner();
-    var planned = planner.plan(before, changed);
-    if (planned.codes().equals(before.codes()) || !planned.retiringDisks().isEmpty()) {
+    var planned =
+        planner.plan(
+            before,
+            changed,
+            StorePlanner.changesDisks(before, changed) ? stored() : GroupBytes.NONE);
+    if (planned.codes().map(ChosenCodes::byClass).equals(before.codes().map(ChosenCodes::byClass))
+        || !planned.retiringDisks().isEmpty()) {
       return planned;
-    }
-    if (StorePlanner.onlyAdds(before, changed)) {
-      planned = planner.withoutConsent(before, changed, planned, stored());
     }
     var shape = planner.shape(planned);
     long earlierBytes = planner.shape(before).usableBytes();
