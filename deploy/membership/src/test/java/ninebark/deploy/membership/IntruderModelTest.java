@@ -2,13 +2,8 @@ package ninebark.deploy.membership;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.File;
 import java.io.IOException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import ninebark.storagenode.fixture.PlantedBugs;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.Tag;
@@ -87,12 +82,7 @@ class IntruderModelTest {
                 + ".java",
             protection.on,
             protection.off);
-    var classPath = new ArrayList<>(List.of(folder.toUri().toURL()));
-    for (var entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-      classPath.add(Path.of(entry).toUri().toURL());
-    }
-    try (var loader =
-        new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+    try (var loader = new PlantedBugs(folder).loader()) {
       var run =
           loader
               .loadClass(IntruderModel.class.getName())
