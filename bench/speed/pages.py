@@ -1,30 +1,38 @@
 """Turns the saved results into the tables of NUMBERS.md, README.md and SIZING.md. A result is that of one store in one row."""
+import collections
 import json
 import pathlib
 import re
 from statistics import median
 
+from ratios import Ratio
 from reports import replace_part
-from rows import ROWS
-from servers import BUILDS
+from rows import CPU_AIMS, RATE_AIMS, ROWS
+from servers import CURRENT, PEERS
 
 BEGIN = "<!-- written by: bench/speed/run --publish -->"
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TITLES = {"before": "before", "after": "after", "minio": "MinIO", "minio-plain": "MinIO on one folder", "garage": "Garage"}
-# The aims for each warm rate against MinIO's, and for each cold rate against the warm one.
-WARM_AIM, COLD_AIM = 1.2, 0.7
 # The front page shows these rates, and the one in which Ninebark is worst against each peer.
 FRONT_ROWS = ("put", "small-put", "cluster-put")
 # Threads and locks count as global unless they are listed here, so a new kind lowers the ceiling until it is classified.
 POOLS = re.compile(r"ForkJoinPool|.*-loop|long-response|C\d Compiler|GC Thread|G1 ")
 # These threads work at fixed intervals, so their time does not grow with the requests.
 TIMERS = re.compile(r"carrier-threads|JvmPauseMonitor|.*-clock|VM Periodic")
+# Two cores cannot show what limits more than these.
+MOST_CORES = 100
 PRIVATE_LOCKS = re.compile(r"java\.|com\.sun\.|jdk\.|sun\.|io\.netty\.|.*\.(BodyQueue|OutgoingBody|ClientMemory\$Reservation)")
+# A sample of perf belongs to the first part that matches its library or symbol. The JVM keeps its machine code for digests and CRCs
+# in two blocks of stubs, and that for copies in a third.
+PARTS = {"ciphers and digests": r"^lib(netty_tcnative|conscrypt|aws-crt)|StubRoutines \((compiler|initial)|Crc64",
+         "the kernel": r"^\[kernel",
+         "copies outside the kernel": r"StubRoutines \(final|__mem(move|cpy)",
+         "the JVM and its collector": r"^libjvm",
+         "other code": r""}
 
 
 def read(folder):
     return {row: results for row in ROWS
-            if (results := {store: json.loads(file.read_text()) for store in row.stores if (file := folder / f"{row.name}.{store}.json").exists()})}
+            if (results := {file.name[len(row.name) + 1:-len(".json")]: json.loads(file.read_text()) for file in folder.glob(f"{row.name}.*.json")})}
 
 
 def number(value):
@@ -40,12 +48,13 @@ def middle(results, store, name="value"):
     return median(values) if (values := figures(results, store, name)) else None
 
 
-def ratio(value, other):
-    return None if value is None or not other else value / other
+def lead(results, other):
+    return Ratio.of(figures(results, CURRENT), figures(results, other))
 
 
-def lead(results, peer):
-    return ratio(middle(results, "after"), middle(results, peer))
+def work_ms(results, store):
+    """Returns the CPU time of a request in each round, without that of the JVM's compilers, whose work ends."""
+    return [each["cpu_ms"] * (1 - each.get("compiling", 0)) for each in results.get(store, {}).get("rounds", [])]
 
 
 def cell(value, unit=""):
@@ -60,14 +69,44 @@ def table(head, lines):
     return "\n".join(["| " + " | ".join(head) + " |", "|---" * len(head) + "|", *("| " + " | ".join(line) + " |" for line in lines)])
 
 
-def against(value, aim):
-    return "–" if value is None else f"{value:.2f}, " + ("met" if value >= aim else "**missed**")
+def title(store):
+    return PEERS.get(store, "this release" if store == CURRENT else store)
 
 
-def cold_line(row, results):
-    before, after = (results.get(build, {}).get("cold") for build in BUILDS)
-    return [row.title, cell(before, row.unit), cell(after, row.unit), cell(ratio(after, middle(results, "minio"))),
-            cell(ratio(before, middle(results, "before"))), against(ratio(after, middle(results, "after")), COLD_AIM)]
+def against(results, other):
+    if not (ratio := lead(results, other)):
+        return "–"
+    words = ("**missed**", "undecided", "met") if other in PEERS else ("**slower**", "no clear difference", "faster")
+    return f"{ratio}, {ratio.judge(RATE_AIMS.get(other, 1), *words)}"
+
+
+def cpu_against(row, results, other):
+    if not (ratio := Ratio.of(work_ms(results, CURRENT), work_ms(results, other))):
+        return "–"
+    if aim := CPU_AIMS.get((row.name, other)):
+        return f"{ratio}, aim of at most {aim} {ratio.judge(aim, 'met', 'undecided', '**missed**')}"
+    return str(ratio) if other in PEERS else f"{ratio}, {ratio.judge(1, 'less', 'no clear difference', '**more**')}"
+
+
+def latency_line(row, results):
+    def spread(name):
+        values = figures(results, CURRENT, name)
+        return f"{number(median(values))} ms ({number(min(values))} to {number(max(values))})" if values else "–"
+    return [row.loaded.title, cell(middle(results, CURRENT, "rate"), "/s"), spread("quiet"), spread("value"), cell(middle(results, CURRENT, "scrub"), " MB/s")]
+
+
+def messages(row, results):
+    requests, packets = (number(middle(results, CURRENT, name)) for name in ("node_requests", "packets"))
+    return f"In `{row.name}`, a request of a client caused {requests} requests to storage nodes, and {packets} packets between the machines."
+
+
+def shares_line(row, samples):
+    counts = collections.Counter()
+    for count, thread, library, symbol in samples:
+        if "CompilerThre" not in thread:
+            counts[next(part for part, pattern in PARTS.items() if re.search(pattern, f"{library} {symbol}"))] += count
+    shares = [100 * counts[part] / counts.total() for part in PARTS]
+    return [row.title, *(f"{share:.0f} %" for share in (*shares[:2], sum(shares[:2]), *shares[2:])), f"{counts.total():,}"]
 
 
 def verdict(row, value):
@@ -79,8 +118,8 @@ def verdict(row, value):
     return aim + (", met" if is_met else ", **missed**")
 
 
-def distinct(saved, field, stores=TITLES):
-    return " and ".join(sorted({results[store][field] for results in saved.values() for store in stores if store in results}))
+def distinct(saved, field, store=None):
+    return " and ".join(sorted({result[field] for results in saved.values() for name, result in results.items() if store in (None, name)}))
 
 
 def setting(saved):
@@ -90,24 +129,49 @@ def setting(saved):
 def numbers(saved):
     if not saved:
         return "The speed of this release has not been measured yet."
-    notes = [f"- **{TITLES[store]}**: {version}" for store in TITLES if (version := distinct(saved, "version", [store]))]
+    releases = sorted({store for results in saved.values() for store in results} - {CURRENT, *PEERS})
+    stores = [*releases, CURRENT, *PEERS]
+    clustered = [store for store in stores if store != "minio-plain"]
+    notes = [f"- **{title(store)}**: {version}" for store in stores if (version := distinct(saved, "version", store))]
     for row, results in saved.items():
-        notes += [f"- In `{row.name}`, \"{TITLES[store]}\" {text}: `{result[field]}`" for store, result in results.items()
+        notes += [f"- In `{row.name}`, \"{title(store)}\" {text}: `{result[field]}`" for store, result in results.items()
                   for field, text in (("retried", "needed a second attempt"), ("failure", "failed")) if field in result]
-    rates, singles = [(row, results) for row, results in saved.items() if row.is_rate], list(TITLES)[:4]
-    ranges = [100 * (max(values) - min(values)) / median(values) for _, results in rates for store in results if len(values := figures(results, store)) > 1]
-    noise = f" The rounds of a rate typically differed by {median(ranges):.0f} %, and at most by {max(ranges):.0f} %." if ranges else ""
+    rates = {row: results for row, results in saved.items() if row.is_rate}
+    singles, clusters = ({row: results for row, results in rates.items() if row.setup == setup} for setup in ("single", "cluster"))
     return "\n\n".join([
-        f"Measured {setting(saved)}. Warm figures are medians of {distinct(saved, 'method')}.{noise} A dash means that a figure was not measured.",
+        f"Measured {setting(saved)}. Figures are medians of rounds. Ratios have their 95 % confidence interval in brackets, and an aim inside that interval is undecided."
+        " A dash means that a figure was not measured.",
         "\n".join(notes),
-        table([f"warm, after {distinct(saved, 'warm_seconds')} s of load", *TITLES.values(), f"after against MinIO; aim {WARM_AIM}"],
-              ([row.title, *cells(row, results, TITLES), against(lead(results, "minio"), WARM_AIM)] for row, results in rates)),
-        table([f"cold, in the first {distinct(saved, 'cold_seconds')} s", *BUILDS, "after against MinIO", "share of the warm rate, before", f"after; aim {COLD_AIM}"],
-              (cold_line(row, results) for row, results in rates if row.is_load)),
-        table(["CPU time of a warm request in ms", *TITLES.values()],
-              ([row.title, *(cell(middle(results, store, "cpu_ms")) for store in TITLES)] for row, results in rates)),
-        table(["start and distance", *(TITLES[store] for store in singles), "aim"],
-              ([row.title, *cells(row, results, singles), verdict(row, middle(results, "after"))] for row, results in saved.items() if not row.is_rate))])
+        *([method("One server", singles)] if singles else []), *([method("Three machines", clusters)] if clusters else []),
+        table(["rate", *map(title, stores)], ([row.title, *cells(row, results, stores)] for row, results in rates.items())),
+        table(["rate of this release against", *(f"{PEERS[peer]}; aim {aim}" for peer, aim in RATE_AIMS.items()), *releases],
+              ([row.title, *(against(results, other) for other in (*RATE_AIMS, *releases))] for row, results in singles.items())),
+        table(["CPU time of a request in ms, without compilers", *map(title, stores)],
+              ([row.title, *(cell(median(times) if (times := work_ms(results, store)) else None) for store in stores)] for row, results in rates.items())),
+        table(["CPU time of this release against", "MinIO", "Garage", *releases],
+              ([row.title, *(cpu_against(row, results, other) for other in ("minio", "garage", *releases))] for row, results in clusters.items())),
+        table(["bytes between the machines for each byte of an object", *map(title, clustered)],
+              ([row.title, *(cell(middle(results, store, "traffic")) for store in clustered)] for row, results in clusters.items())),
+        *(messages(row, results) for row, results in clusters.items() if figures(results, CURRENT, "packets")),
+        table(["share of this release's CPU time, without compilers", *list(PARTS)[:2], "both", *list(PARTS)[2:], "samples"],
+              (shares_line(row, samples) for row, results in rates.items() if (samples := results.get(CURRENT, {}).get("samples")))),
+        table(["99th percentile of latency at half the highest rate, with the range of its rounds", "rate", "without a scrub", "during a scrub", "which read"],
+              (latency_line(row, results) for row, results in saved.items() if row.loaded and not row.is_load)),
+        table(["commands and distance", title(CURRENT), "aim"],
+              ([row.title, *cells(row, results, [CURRENT]), verdict(row, middle(results, CURRENT))] for row, results in saved.items() if row.at_least or row.at_most))])
+
+
+def span(values):
+    return " to ".join(f"{value:g}" for value in sorted({min(values), max(values)}))
+
+
+def method(subject, saved):
+    every = [result for results in saved.values() for result in results.values()]
+    rounds = span([len(result.get("rounds", [])) for result in every])
+    seconds, warm = (span([float(result[field]) for result in every]) for field in ("seconds", "warm_seconds"))
+    compiling = [share for results in saved.values() for share in figures(results, CURRENT, "compiling")]
+    return (f"{subject} had {rounds} rounds of about {seconds} s, after Ninebark had been under load for {warm} s."
+            + (f" The compilers of this release then still took {100 * median(compiling):.0f} % of its CPU time in a typical round." if compiling else ""))
 
 
 def at_rest(title):
@@ -125,10 +189,10 @@ def planned(option):
 
 def summary(saved, root=""):
     peers, (space, advised), (default, default_advised) = ("minio", "garage"), planned("--parity 2"), planned("(default)")
-    worst = [min((row for row in saved if row.is_rate and lead(saved[row], peer)), key=lambda row: lead(saved[row], peer), default=None) for peer in peers]
+    worst = [min((row for row in saved if row.is_rate and lead(saved[row], peer)), key=lambda row: lead(saved[row], peer).mean, default=None) for peer in peers]
     lines = [["space of six 8 TB drives, if any two may fail", space, f"{(6 - 2) * 8} TB", f"{6 * 8 // 3} TB"],
              ["one server at rest: share of a core", *at_rest("share of a core")], ["one server at rest: memory", *at_rest("resident memory")],
-             *([row.title, *cells(row, results, ("after", *peers))] for row, results in saved.items() if row.name in FRONT_ROWS or row in worst)]
+             *([row.title, *cells(row, results, (CURRENT, *peers))] for row, results in saved.items() if row.name in FRONT_ROWS or row in worst)]
     text = (f"The first row needs `--parity 2`. By default, Ninebark survives the failure of three of these drives, and leaves {default}.\n"
             f"Because it needs room to work and keeps deleted data for a while, plan to fill {advised} of the {space}, or {default_advised} of the {default}.\n")
     if saved:
@@ -148,11 +212,11 @@ def ceiling(row, result):
     thread = re.sub(r"disk-.*", "a disk", re.sub(r".*@group.*", "Ratis", thread))
     return [row.title, number(total_ms * 1000), number(median(sum(ms for ms, _ in each) for each in singles) * 1000), f"{number(thread_ms * 1000)} ({thread})",
             f"{number(lock_ms * 1000)} (`{lock.split('.')[-1]}`)" if lock else "in no sample" if result.get("locks") else "not measured",
-            f"{float(f'{1000 / limit_ms:.2g}'):,.0f}/s with {total_ms / limit_ms:.0f} cores"]
+            f"{float(f'{1000 / limit_ms:.2g}'):,.0f}/s with {total_ms / limit_ms:.0f} cores" if total_ms / limit_ms <= MOST_CORES else f"none up to {MOST_CORES} cores"]
 
 
 def ceilings(saved):
-    lines = [ceiling(row, results["after"]) for row, results in saved.items() if row.is_load and row.setup != "cluster" and figures(results, "after")]
+    lines = [ceiling(row, results[CURRENT]) for row, results in saved.items() if row.is_load and row.setup != "cluster" and figures(results, CURRENT)]
     head = ["CPU time of a request in µs", "in all, without compiling", "in single threads", "in the busiest of them", "under the busiest lock", "calculated ceiling"]
     return f"{table(head, lines)}\n\nThe times were measured with HTTPS {setting(saved)}." if lines else ""
 

@@ -1,8 +1,9 @@
 """The rows of the table, and how each is measured.
 
 A measurement is a generator for one server. Its first step prepares, and each further step yields the figures of a round.
-The first step of a load also yields figures, because it belongs to the first minute of a server.
 """
+import collections
+import contextlib
 import dataclasses
 import functools
 import itertools
@@ -16,12 +17,11 @@ import statistics
 import subprocess
 import threading
 import time
-import urllib.request
 
 from client import BUCKET, KEY, SECRET, request
-from machines import bytes_between_machines, control, now, outer, sh
+from machines import MACHINES, bytes_between_machines, control, now, outer, sh
 from scenarios import roles
-from servers import BUILDS, CURL, cpu_seconds, minio, ninebark, running, thread_seconds, unpack
+from servers import CURL, CURRENT, PEERS, cpu_seconds, ninebark, thread_seconds
 
 HERE = pathlib.Path(__file__).resolve().parent
 MIN_REQUESTS = 16
@@ -30,7 +30,7 @@ COUNTED_ROUND_TRIP = 0.05  # longer, because the CPU time of a request hides a p
 
 
 def java(options, program):
-    return f"{os.environ['JAVA_HOME']}/bin/java --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC -cp {options.after}/deploy/target/ninebark.jar {HERE}/{program}"
+    return f"{os.environ['JAVA_HOME']}/bin/java --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC -cp {options.builds[CURRENT]}/deploy/target/ninebark.jar {HERE}/{program}"
 
 
 class Client:
@@ -56,6 +56,14 @@ class Client:
         return json.loads(pathlib.Path("load.json").read_text())["runs"][0]
 
 
+def messages_between_machines(server):
+    """Returns the packets between the machines of this tree's cluster, and the requests to its storage nodes. A packet has up to 64 KiB."""
+    if server.name != CURRENT or len(server.pids) == 1:
+        return {}
+    return {"packets": sum(int(line.split(":")[1].split()[1]) for line in open("/proc/net/dev") if "inner" in line),
+            "node_requests": sum(server.store.metric(m, "node_requests_total", 20) for m in MACHINES)}
+
+
 def load(words, options, server):
     """Measures requests per second.
 
@@ -66,40 +74,112 @@ def load(words, options, server):
     if is_read:
         words += f" --prefix={os.urandom(4).hex()}/"
     run = Client.run(options, server, f"{words} --warmup=0s --duration={options.seconds * 1000:.0f}ms")
-    yield {"value": run["total"]["operationsPerSecond"], "seconds": options.seconds}
+    yield
     while True:
-        threads, cpu = thread_seconds(server.pids), cpu_seconds(server.pids)
+        messages = messages_between_machines(server)
+        threads, cpu, traffic = thread_seconds(server.pids), cpu_seconds(server.pids), bytes_between_machines()
         count = max(MIN_REQUESTS, round(run["total"]["operationsPerSecond"] * options.seconds))
-        run = Client.run(options, server, f"{words} --warmup=0s --count={count} " + ("--prepared" if is_read else f"--seed={random.getrandbits(60)}"))
+        with server.profiler:
+            run = Client.run(options, server, f"{words} --warmup=0s --count={count} " + ("--prepared" if is_read else f"--seed={random.getrandbits(60)}"))
         rate, cpu = run["total"]["operationsPerSecond"], max(0.01, cpu_seconds(server.pids) - cpu)
         shares = [(thread[1], (seconds - threads.get(thread, 0)) / cpu) for thread, seconds in thread_seconds(server.pids).items()]
-        yield {"value": rate, "seconds": count / rate, "cpu_ms": sum(run["serverCpuSeconds"].values()) * 1000 / count,
-               "compiling": sum(share for name, share in shares if "CompilerThre" in name),
+        compiling = sum(share for name, share in shares if "CompilerThre" in name)
+        yield {"value": rate, "cpu_ms": sum(run["serverCpuSeconds"].values()) * 1000 / count, "compiling": compiling,
+               "traffic": (bytes_between_machines() - traffic) / max(1, run["total"]["bytes"]),
+               **{name: (total - messages[name]) / count for name, total in messages_between_machines(server).items()},
                "threads": sorted((each for each in shares if each[1] > 0), key=lambda each: -each[1])}
+
+
+def scrub(command, options, server):
+    sh(f"timeout 30 {ninebark(options, server.name)} disk scrub {command} --data {server.folder}")
+
+
+def scrubbed_bytes(server):
+    page = sh(f"curl -fsSk -m 20 -H 'authorization: Bearer {(server.folder / 'metrics.token').read_text().strip()}' {server.admin}/metrics")
+    return sum(map(float, re.findall(r"^ninebark_scrub_bytes_total\S* (\S+)", page, re.M)))
+
+
+def latency(loaded, options, server):
+    """Sends the load of a row at half the rate of its best round, without and with a scrub. Each request's time counts from when it was due."""
+    saved = options.dir / f"results/{loaded.name}.{CURRENT}.json"
+    if not saved.exists():
+        raise RuntimeError(f"found no rate; measure the row {loaded.name} first")
+    rate = max(each["value"] for each in json.loads(saved.read_text())["rounds"]) / 2
+
+    def milliseconds():
+        run = Client.run(options, server, f"{loaded.measure.args[0]} --prefix={os.urandom(4).hex()}/ --seed={random.getrandbits(60)} --rate={rate:.0f}"
+                                          f" --warmup=500ms --duration={options.seconds * 1000:.0f}ms")
+        return run["total"]["latency"]["p99"] / 1000
+    yield
+    while True:
+        quiet = milliseconds()
+        scrub("start", options, server)
+        try:
+            began, before = now(), scrubbed_bytes(server)
+            value = milliseconds()
+            scrubbed = (scrubbed_bytes(server) - before) / (now() - began) / 1e6
+        finally:
+            scrub("pause", options, server)
+        if not scrubbed:
+            raise RuntimeError("the scrub has read nothing")
+        yield {"value": value, "quiet": quiet, "rate": rate, "scrub": scrubbed}
+
+
+@contextlib.contextmanager
+def sampling(pids):
+    process = subprocess.Popen(f"exec perf record -q -N -e cpu-clock -F 2999 -o perf.data -p {','.join(map(str, pids))}", shell=True)
+    time.sleep(0.5)
+    try:
+        yield
+    finally:
+        process.send_signal(signal.SIGINT)
+        process.wait()
+
+
+def samples(server, measurement):
+    """Samples a further round with perf, which also sees the kernel and native libraries. Returns the samples by thread, library and symbol."""
+    server.profiler = sampling(server.pids)
+    try:
+        next(measurement)
+    finally:
+        server.profiler = contextlib.nullcontext()
+    for pid in server.pids:
+        sh(f"{jcmd(pid)} Compiler.perfmap")
+    report = sh("perf report -i perf.data --stdio -q -t '|' -F sample,comm,dso,sym -w 12,16,80,200 2>/dev/null")
+    sh("rm " + " ".join(f"/tmp/perf-{pid}.map" for pid in server.pids))
+    found = collections.Counter()
+    for count, *place in (line.split("|", 3) for line in report.splitlines() if "|" in line):
+        found[tuple(each.strip() for each in place)] += int(count)
+    return [[count, *place] for place, count in found.most_common()]
+
+
+def jcmd(pid):
+    return f"timeout 60 {os.environ['JAVA_HOME']}/bin/jcmd -J-XX:TieredStopAtLevel=1 {pid}"
 
 
 def locks(options, server, measurements):
     """Records a further round of each load, and returns the share of the CPU time under the locks of each class."""
-    jcmd = f"timeout 60 {os.environ['JAVA_HOME']}/bin/jcmd -J-XX:TieredStopAtLevel=1 {server.pids[0]}"
-    sh(f"{jcmd} JFR.configure stackdepth=256 repositorypath={os.getcwd()}/data/recordings")
+    pid, = server.pids
+    sh(f"{jcmd(pid)} JFR.configure stackdepth=256 repositorypath={os.getcwd()}/data/recordings")
     for name, measurement in measurements.items():
-        sh(f"{jcmd} JFR.start name={name} settings=none +jdk.CPUTimeSample#enabled=true +jdk.CPUTimeSample#throttle=4ms +jdk.CPUTimeSample#stackTrace=true")
+        sh(f"{jcmd(pid)} JFR.start name={name} settings=none +jdk.CPUTimeSample#enabled=true +jdk.CPUTimeSample#throttle=4ms +jdk.CPUTimeSample#stackTrace=true")
         next(measurement)
-        sh(f"{jcmd} JFR.stop name={name} filename={os.getcwd()}/{name}.jfr")
+        sh(f"{jcmd(pid)} JFR.stop name={name} filename={os.getcwd()}/{name}.jfr")
     found = sh(f"timeout 60 {java(options, 'Locks.java')} {' '.join(name + '.jfr' for name in measurements)}")
     return {name: {owner: float(share) for owner, share in re.findall(rf"^{name}\.jfr (\S+) (\S+)$", found, re.M)} for name in measurements}
 
 
-def upload(mib, urls):
+def upload(mib, url):
     if not os.path.exists(f"{mib}.body"):
         pathlib.Path(f"{mib}.body").write_bytes(os.urandom(mib << 17) * 8)
-    sh(f"{CURL} --fail-early --parallel --parallel-immediate --parallel-max 3 " + " ".join(f"-T {mib}.body {url}" for url in urls))
+    sh(f"{CURL} -T {mib}.body {url}")
 
 
 def download(server, url, seconds=120):
     """Measures MB/s from the request to the last byte, or until the time is over."""
     cpu, traffic = cpu_seconds(server.pids), bytes_between_machines()
-    text = sh(f"{CURL} -m {seconds} -o /dev/null -w '\\n%{{size_download}} %{{time_total}}' {url} || [ $? = 28 ]")
+    with server.profiler:
+        text = sh(f"{CURL} -m {seconds} -o /dev/null -w '\\n%{{size_download}} %{{time_total}}' {url} || [ $? = 28 ]")
     size, took = map(float, text.splitlines()[-1].split())
     if not size:
         raise RuntimeError(f"no byte arrived within {seconds} s")
@@ -107,10 +187,12 @@ def download(server, url, seconds=120):
 
 
 def first_download(options, server):
-    urls = [f"{server.url}{BUCKET}/large/{number}" for number in range(options.rounds)]
-    upload(256, urls)
     yield
-    for url in urls:
+    for number in itertools.count():
+        url = f"{server.url}{BUCKET}/large/{number}"
+        upload(256, url)
+        os.sync()
+        time.sleep(0.5)
         yield download(server, url)
 
 
@@ -156,7 +238,7 @@ def far_download(is_one_down, options, server):
     _, follower, third = roles(server.store)
     url = f"http://{outer(follower)}:9000{BUCKET}/large"
     if sh(f"{CURL} -I -o /dev/null {url}", check=False):
-        upload(256, [url])
+        upload(256, url)
     if is_one_down:
         server.pids.remove(server.store.processes[third].pid)
         server.store.stop(third, signal.SIGKILL)
@@ -171,38 +253,8 @@ def far_download(is_one_down, options, server):
         yield {"value": far["value"] / near, "near": near, "far": far["value"], "traffic": far["traffic"]}
 
 
-def answers(url):
-    try:
-        with urllib.request.urlopen(url, timeout=5):
-            return True
-    except OSError:
-        return False
-
-
-def start(is_image, options, server):
-    """Measures the CPU time of a first start on an empty folder."""
-    folder = f"data/{server.name}"
-    if server.name not in BUILDS:
-        command = f"{minio(server.name, folder)} --certs-dir http"
-    elif is_image:
-        command, folder = unpack(getattr(options, server.name + "_images"))
-    else:
-        command = f"{ninebark(options, server.name)} server --data {folder}"
-    url = "http://127.0.0.1:9000/minio/health/" + ("ready" if server.name in BUILDS else "cluster")
-    yield
-    while True:
-        sh(f"mkdir -p {folder} && find {folder} -mindepth 1 -delete")
-        with running(command, options.logs / f"start-{server.name}.log") as process:
-            began = now()
-            while not answers(url):
-                if process.poll() is not None or now() - began > 60:
-                    raise RuntimeError("the server has ended, or was not ready within a minute")
-                time.sleep(0.05)
-            figures = {"value": cpu_seconds([process.pid]), "seconds": now() - began}
-        yield figures
-
-
 def status(options, server):
+    yield
     while True:
         began, cpu = now(), sum(os.times()[2:4])
         text = sh(f"timeout 30 {ninebark(options, server.name)} status --data {server.folder}", check=False)
@@ -218,7 +270,7 @@ class Row:
     title: str
     setup: str
     measure: functools.partial
-    stores: tuple
+    peers: tuple
     unit: str
     at_least: float = None
     at_most: float = None
@@ -231,26 +283,41 @@ class Row:
     def is_rate(self):
         return self.unit.endswith("/s")
 
+    @property
+    def loaded(self):
+        """The row whose load this one sends, if any."""
+        return self if self.is_load else self.measure.args[0] if self.measure.func is latency else None
+
+    def has(self, store):
+        """Earlier releases are compared only by their rates."""
+        return store in self.peers if store in PEERS else store == CURRENT or self.is_rate
+
 
 of = functools.partial
 MIXED = of(load, "mixed --size=log:4KiB..1MiB --concurrency=16 --keys=96")
 PUT_1M = of(load, "put --size=1MiB --concurrency=16")
-SINGLE, CLUSTERS, CURRENT = (*BUILDS, "minio", "minio-plain"), (*BUILDS, "minio", "garage"), ("after",)
-ROWS = (
+SINGLE, CLUSTERS = ("minio", "minio-plain"), ("minio", "garage")
+# The least ratio of each rate of one server to that of a peer. Against an earlier release, it is 1.
+RATE_AIMS = {"minio": 1.3, "minio-plain": 1.0}
+# The highest ratio of a cluster's CPU time to that of a peer.
+CPU_AIMS = {("cluster-get", "garage"): 1.3}
+LOADS = (
     Row("put", "one server: uploads of 1 MiB", "single", PUT_1M, SINGLE, "/s"),
     Row("get", "one server: downloads of 16 MiB", "single", of(load, "get --size=16MiB --concurrency=4 --keys=8"), SINGLE, "/s"),
     Row("small-put", "one server: uploads of 4 KiB", "single", of(load, "put --size=4KiB --concurrency=64"), SINGLE, "/s"),
     Row("small-get", "one server: downloads of 4 KiB", "single", of(load, "get --size=4KiB --concurrency=64 --keys=200"), SINGLE, "/s"),
     Row("mixed", "one server: mixed requests", "single", MIXED, SINGLE, "/s"),
+)
+ROWS = (
+    *LOADS,
     Row("first-get", "one server: a single download of 256 MiB", "single", of(first_download), SINGLE, " MB/s"),
-    Row("start", "CPU time of a first start", "start", of(start, False), SINGLE, " s", at_most=3),
-    Row("start-image", "CPU time of a first start of the `-minio` image", "start", of(start, True), BUILDS, " s", at_most=3),
-    Row("status", "duration of `ninebark status`", "single", of(status), BUILDS, " s", at_most=1),
+    *(Row(f"latency-{row.name}", f"{row.title}, 99th percentile", "single", of(latency, row), (), " ms") for row in LOADS),
+    Row("status", "duration of `ninebark status`", "single", of(status), (), " s", at_most=1),
     Row("cluster-put", "three machines: uploads of 1 MiB", "cluster", PUT_1M, CLUSTERS, "/s"),
     Row("cluster-get", "three machines: downloads of 1 MiB", "cluster", of(load, "get --size=1MiB --concurrency=16 --keys=100"), CLUSTERS, "/s"),
     Row("cluster-mixed", "three machines: mixed requests", "cluster", MIXED, CLUSTERS, "/s"),
-    *(Row(f"trips-{kind}", f"round trips at a follower: {title}", "cluster", of(round_trips, kind), CURRENT, "", at_most=aim)
+    *(Row(f"trips-{kind}", f"round trips at a follower: {title}", "cluster", of(round_trips, kind), (), "", at_most=aim)
       for kind, title, aim in (("get4k", "GET 4 KiB", 1), ("list", "listing", 1), ("get1m", "GET 1 MiB", 2), ("put1m", "PUT 1 MiB", 3))),
-    Row("far", "one download at 25 ms between the machines, against no delay", "cluster", of(far_download, False), CURRENT, " times", at_least=0.8),
-    Row("far-down", "such a download with one machine down", "cluster", of(far_download, True), CURRENT, " times", at_least=0.8),
+    Row("far", "one download at 25 ms between the machines, against no delay", "cluster", of(far_download, False), (), " times", at_least=0.8),
+    Row("far-down", "such a download with one machine down", "cluster", of(far_download, True), (), " times", at_least=0.8),
 )

@@ -8,7 +8,6 @@ import pathlib
 import shlex
 import signal
 import subprocess
-import tarfile
 import time
 import types
 
@@ -16,7 +15,11 @@ import stores
 from client import BUCKET, KEY, SECRET, s3
 from machines import DATA_DRIVES, MACHINES, drive, outer, sh, until
 
-BUILDS = ("before", "after")
+# The builds of Ninebark are CURRENT and the earlier releases, which are named by their versions.
+CURRENT = "current"
+PEERS = {"minio": "MinIO", "minio-plain": "MinIO on one folder", "garage": "Garage"}
+# The first scrub and consistency check would begin two minutes after the start, and so fall into some rounds of some builds.
+SCRUB = {"start-delay": "1 d"}
 BALANCER = "10.78.1.9"
 CURL = f"curl -fsSk --http1.1 -m 120 --aws-sigv4 aws:amz:us-east-1:s3 -u {KEY}:{SECRET} -H x-amz-content-sha256:UNSIGNED-PAYLOAD"
 MINIO = f"MINIO_ROOT_USER={KEY} MINIO_ROOT_PASSWORD={SECRET} MINIO_BROWSER=off MINIO_UPDATE=off minio server"
@@ -27,7 +30,7 @@ ports = itertools.count(9100, 2)
 
 def ninebark(options, build):
     """Returns the launcher of the packages, because that of a source tree first looks for changed sources."""
-    tree = getattr(options, build)
+    tree = options.builds[build]
     return (f"env NINEBARK_ACCESS_KEY={KEY} NINEBARK_SECRET_KEY={SECRET} NINEBARK_JAVA={os.environ['JAVA_HOME']}/bin/java NINEBARK_JAR={tree}/deploy/target/ninebark.jar"
             f" NINEBARK_JAVA_OPTS={shlex.quote(options.java_options)} {tree}/deploy/package/ninebark")
 
@@ -79,14 +82,16 @@ def running(command, log):
 def single(options, name):
     port = next(ports)
     folder, url = pathlib.Path.cwd() / "data" / name, f"https://127.0.0.1:{port}"
-    if name in BUILDS:
-        command = f"{ninebark(options, name)} server --data {folder} --listen 127.0.0.1:{port} --admin 127.0.0.1:{port + 1}"
+    if name not in PEERS:
+        pathlib.Path("single.yaml").write_text(json.dumps({"scrub": SCRUB}))
+        command = f"{ninebark(options, name)} server --config single.yaml --data {folder} --listen 127.0.0.1:{port} --admin 127.0.0.1:{port + 1}"
     else:
         command = f"{minio(name, folder)} --address 127.0.0.1:{port}"
     with running(f"{command} --certs-dir https", options.logs / f"single-{name}.log") as process:
         until(lambda: process.poll() is not None or not sh(f"{CURL} -X PUT {url}{BUCKET}", check=False), 60, "the bucket")
         check_encryption(name, url)
-        yield types.SimpleNamespace(name=name, url=url, pids=[process.pid], folder=folder)
+        yield types.SimpleNamespace(name=name, url=url, pids=[process.pid], folder=folder, admin=f"https://127.0.0.1:{port + 1}",
+                                    profiler=contextlib.nullcontext())
 
 
 class Ninebark(stores.Ninebark):
@@ -100,7 +105,8 @@ class Ninebark(stores.Ninebark):
         return f"{ninebark(self.options, self.build)} {words}"
 
     def server(self, machine):
-        config = {"data": str(drive(machine, "index")), "disks": [str(drive(machine, name)) for name in DATA_DRIVES], "listen": "0.0.0.0:9000", "admin": "0.0.0.0:9001"}
+        config = {"data": str(drive(machine, "index")), "disks": [str(drive(machine, name)) for name in DATA_DRIVES], "listen": "0.0.0.0:9000", "admin": "0.0.0.0:9001",
+                  "scrub": SCRUB}
         pathlib.Path(f"m{machine}.yaml").write_text(json.dumps(config))
         return f"env NINEBARK_CLUSTER_SECRET={SECRET} " + self.command(f"server --config m{machine}.yaml")
 
@@ -128,41 +134,19 @@ def cluster(options, name):
     logs = options.logs / f"cluster-{name}"
     for folder in (logs, *(drive(m, each) for m in MACHINES for each in ("index", *DATA_DRIVES))):
         folder.mkdir(parents=True)
-    store = Ninebark(options, logs, name) if name in BUILDS else {"minio": Minio, "garage": stores.Garage}[name](options, logs)
+    store = Ninebark(options, logs, name) if name not in PEERS else {"minio": Minio, "garage": stores.Garage}[name](options, logs)
     try:
         store.form()
         until(store.is_whole, 120, "a cluster that survives a machine")
         until(lambda: s3(1, "PUT", BUCKET)[0][:3] in ("200", "409"), 30, "the bucket")
         until(lambda: all(s3(m, "PUT", f"{BUCKET}/first", body=b"1")[0] == "200" for m in MACHINES), 30, "an upload to each machine")
         check_encryption(name, f"http://{BALANCER}:9000")
-        yield types.SimpleNamespace(name=name, url=f"http://{BALANCER}:9000", pids=[process.pid for process in store.processes.values()], store=store)
+        yield types.SimpleNamespace(name=name, url=f"http://{BALANCER}:9000", pids=[process.pid for process in store.processes.values()], store=store,
+                                    profiler=contextlib.nullcontext())
     finally:
         for m in store.processes:
             store.stop(m, signal.SIGKILL)
         sh("ip route flush table 10", check=False)
-
-
-@contextlib.contextmanager
-def not_started(options, name):
-    yield types.SimpleNamespace(name=name, pids=[])
-
-
-def unpack(archive):
-    """Unpacks the -minio image of 'ninebark package'. Returns the command that runs its entry point as its user, and the folder of its data."""
-    root = pathlib.Path.cwd() / f"data/image{next(ports)}"
-    sh(f"mkdir -p {root}/proc {root}/dev {root}/sys")
-    with tarfile.open(archive) as files:
-        image, = (each for each in json.load(files.extractfile("manifest.json")) if each["RepoTags"][0].endswith("-minio"))
-        config = json.load(files.extractfile(image["Config"]))["config"]
-    for layer in image["Layers"]:
-        sh(f"tar -xOf {archive} {layer} | gzip -cdf | tar -x --numeric-owner --keep-directory-symlink -C {root}")
-    (root / "etc/hosts").write_text(f"127.0.0.1 localhost {os.uname().nodename}\n")
-    user, group = config["User"].split(":")
-    words = shlex.join([*config["Env"], *config["Entrypoint"], "server", "/data"])
-    # The mounts end with the process, so deleting the folder cannot reach the machine's own /dev.
-    script = (f"mount --bind {root} {root} && for each in proc dev sys; do mount --rbind /$each {root}/$each; done && mount -t tmpfs none {root}/dev/shm"
-              f" && exec unshare --root={root} --wd={config['WorkingDir']} --setuid={user} --setgid={group} /usr/bin/env -i {words}")
-    return f"unshare --mount sh -c {shlex.quote(script)}", f"{root}{next(iter(config['Volumes']))}"
 
 
 def settle(servers):
