@@ -6,7 +6,7 @@ import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
-import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
@@ -206,8 +206,9 @@ class ModuleDependenciesTest {
           .containsExactlyInAnyOrder("admin", "process");
     }
     assertThat(
-            CLASSES.get(BackgroundLoop.class).getDirectDependenciesToSelf().stream()
-                .map(Dependency::getOriginClass)
+            CLASSES.get(BackgroundLoop.class).getAccessesToSelf().stream()
+                .filter(access -> access.getName().matches("<init>|whenIdle"))
+                .map(JavaAccess::getOriginOwner)
                 .filter(user -> EXECUTABLE.matcher(user.getPackageName()).matches())
                 .map(ModuleDependenciesTest::outermostName))
         .as("loops that look after the secret files and the memory of the process")
