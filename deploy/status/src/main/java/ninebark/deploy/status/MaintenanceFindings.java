@@ -1,10 +1,12 @@
 package ninebark.deploy.status;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import ninebark.storagenode.trust.ProcessRole;
 import ninebark.storagenode.units.Amounts;
 
@@ -13,8 +15,9 @@ import ninebark.storagenode.units.Amounts;
  * figures of what may fail stay as they are. Pure.
  *
  * <p>A maintenance explains the absence of its machines. It also explains the missing redundancy,
- * but only while no other drive or machine has failed and no data is in danger. It never explains a
- * failed drive, a failed request or an unreadable object.
+ * but only while some of it is missing on these machines, no other drive, machine or replica has
+ * failed, and no data is in danger. It never explains a failed drive, a failed request or an
+ * unreadable object.
  */
 final class MaintenanceFindings {
   /** What an absent machine causes until it has caught up. */
@@ -33,9 +36,13 @@ final class MaintenanceFindings {
           FindingText.PARTITION_REPLICA_OFFLINE,
           FindingText.INDEX_REPLICA_LAGS);
 
-  /** Background work that may wait for an absent machine. */
+  /** Background work that may wait for an absent machine, or that its absence makes look urgent. */
   private static final Set<FindingText> DELAYS =
-      EnumSet.of(FindingText.WORKER_FAILS, FindingText.WORKER_LATE, FindingText.SCRUB_LATE);
+      EnumSet.of(
+          FindingText.WORKER_FAILS,
+          FindingText.WORKER_LATE,
+          FindingText.SCRUB_LATE,
+          FindingText.EARLIER_CODES);
 
   /** The findings whose subject is one machine, and which a stop or a start brings about. */
   private static final Set<FindingText> ABSENCES =
@@ -62,13 +69,46 @@ final class MaintenanceFindings {
     }
     var left = new ArrayList<>(withoutAbsences(all));
     long awayCount = snapshot.offlineMembers().stream().filter(marked::contains).count();
-    boolean hasGaps = left.stream().anyMatch(one -> GAPS.contains(kind(one)));
-    if (!hasOtherFault(left) && !isDataInDanger()) {
-      left.removeIf(
-          one -> GAPS.contains(kind(one)) || (awayCount > 0 && DELAYS.contains(kind(one))));
+    var unavailable = unavailableReplicas();
+    boolean hasGaps =
+        left.stream().anyMatch(one -> GAPS.contains(kind(one)))
+            && (!Collections.disjoint(marked, unavailable) || areShardsMissing());
+    if (marked.containsAll(unavailable) && !hasOtherFault(left) && !isDataInDanger()) {
+      left.removeIf(one -> hasGaps && GAPS.contains(kind(one)));
+      left.removeIf(one -> (hasGaps || awayCount > 0) && DELAYS.contains(kind(one)));
     }
-    left.add(summary(awayCount, hasGaps));
+    left.add(summary(awayCount, hasGaps || left.size() < all.size()));
     return left;
+  }
+
+  /** Returns the machines whose replica of some partition is offline or lags. */
+  private Set<String> unavailableReplicas() {
+    return snapshot.replicas() instanceof Replicas.Reported reported
+        ? reported
+            .groups(snapshot.trouble().partitions())
+            .flatMap(group -> group.all().stream())
+            .filter(one -> !one.isOnline())
+            .map(Replicas.Replica::name)
+            .collect(Collectors.toSet())
+        : Set.of();
+  }
+
+  /** Returns true if a marked machine cannot serve all the shards that belong on its disks. */
+  private boolean areShardsMissing() {
+    var isMarked = snapshot.isOn(marked);
+    for (var group : snapshot.map().groups()) {
+      var reported = GroupTolerance.withQueuedRepairs(group, snapshot).missing().reportedShards();
+      for (int shard = 0; shard < group.disks().size(); shard++) {
+        var disks = group.disksOf(shard);
+        if (disks.stream().anyMatch(isMarked)
+            && (reported.contains(shard)
+                || group.handoffDisk(shard).isPresent()
+                || disks.stream().anyMatch(disk -> !snapshot.disk(disk).isIntact()))) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   List<Finding> withoutAbsences(List<Finding> all) {
@@ -104,7 +144,7 @@ final class MaintenanceFindings {
   }
 
   /** Names the earliest end, because alerts and rebuilds may begin then. */
-  private Finding summary(long awayCount, boolean hasGaps) {
+  private Finding summary(long awayCount, boolean isCatchingUp) {
     var end =
         roster.all().stream()
             .flatMap(one -> one.maintenanceEnd().stream())
@@ -117,7 +157,7 @@ final class MaintenanceFindings {
       return FindingText.MAINTENANCE_AWAY.with(
           who, left, Amounts.count(awayCount, "machine"), arguments);
     }
-    return (hasGaps ? FindingText.MAINTENANCE_CATCHING_UP : FindingText.MAINTENANCE)
+    return (isCatchingUp ? FindingText.MAINTENANCE_CATCHING_UP : FindingText.MAINTENANCE)
         .with(who, left, arguments);
   }
 

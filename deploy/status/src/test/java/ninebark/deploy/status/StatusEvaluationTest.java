@@ -1287,16 +1287,20 @@ class StatusEvaluationTest {
     }
   }
 
-  @Test
-  void a_replica_that_lags_in_one_partition_is_no_part_of_its_majority() {
-    formCluster();
+  private void lags(String replica) {
     var all = Set.of("node-0", "node-1", "node-2");
     var root = idle(Optional.empty(), "node-0");
     var use =
-        root.use().withVoters(new PartitionUse.Voters("node-0", all, all, Set.of("node-2"), true));
+        root.use().withVoters(new PartitionUse.Voters("node-0", all, all, Set.of(replica), true));
     var row =
         new PartitionList.Row(root.partition(), root.from(), use, root.hotKey(), root.limits());
     trouble = only(it -> it.partitions = List.of(row));
+  }
+
+  @Test
+  void a_replica_that_lags_in_one_partition_is_no_part_of_its_majority() {
+    formCluster();
+    lags("node-2");
 
     assertThat(obstaclesToStop("node-1")).isNotEmpty();
     assertThat(obstaclesToStop("node-2")).isEmpty();
@@ -1342,6 +1346,47 @@ class StatusEvaluationTest {
     assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
     assertThat(evaluated().findings().toString())
         .contains("all 8 machines are online", "nothing is missing there now");
+  }
+
+  @Test
+  void a_maintenance_whose_machines_lack_nothing_excuses_no_missing_shard() {
+    formCluster("node-4");
+    missing.put(GROUP, Set.of(ShardSet.of(5)));
+
+    assertThat(kindsThatAlert()).contains("LESS_REDUNDANCY", "AZ_UNVERIFIED");
+    assertThat(evaluated().findings().toString()).doesNotContain("all its machines are back");
+  }
+
+  @Test
+  void a_maintenance_excuses_only_the_replicas_of_its_own_machines() {
+    offline(4);
+    lags("node-2");
+    formCluster("node-4");
+    assertThat(kindsThatAlert()).contains("INDEX_REPLICA_LAGS");
+
+    formCluster("node-4", "node-2");
+    assertThat(kindsThatAlert()).isEmpty();
+  }
+
+  @Test
+  void a_maintenance_turns_the_note_about_earlier_codes_into_no_alert() {
+    offline(0);
+    offline(4);
+    formCluster("node-0", "node-4");
+    member =
+        member.map(
+            was ->
+                new MemberStatus(
+                    List.of(StripeKind.of(SCHEME)),
+                    1,
+                    Set.of(),
+                    was.indexAzs(),
+                    was.gatewayAzs(),
+                    was.peers(),
+                    0,
+                    was.roster()));
+
+    assertThat(kindsThatAlert()).isEmpty();
   }
 
   @Test
