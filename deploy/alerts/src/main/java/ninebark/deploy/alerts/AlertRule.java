@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import ninebark.deploy.status.Finding;
 import ninebark.deploy.status.FindingText;
+import ninebark.deploy.status.MaintenanceFindings;
 
 /**
  * The treatment of a finding in alerts.
@@ -127,6 +128,11 @@ enum AlertRule {
   /** Returns true if other findings may be missing only because they cannot be determined. */
   static boolean hidesOthers(Finding finding) {
     return HIDING_OTHERS.contains(FindingText.valueOf(finding.kind()));
+  }
+
+  /** Returns true if the findings of a topic may be missing only because of a maintenance. */
+  static boolean mayBeExcused(String topic) {
+    return topic.equals(FAULTS) || MaintenanceFindings.isDelay(topic);
   }
 
   /**

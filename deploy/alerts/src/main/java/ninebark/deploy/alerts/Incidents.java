@@ -14,8 +14,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import ninebark.deploy.alerts.AlertState.Incident;
 import ninebark.deploy.status.Finding;
+import ninebark.deploy.status.MaintenanceFindings;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -141,16 +143,31 @@ final class Incidents {
         .removeIf(mark -> isCleared(mark) && (seen.containsKey(mark) || !watched.contains(mark)));
     watched.forEach(mark -> timers.computeIfAbsent(mark, _ -> new MarkTimer()));
     boolean isIncomplete = findings.stream().anyMatch(AlertRule::hidesOthers);
+    var kept = keptOpen(all, open);
     timers.forEach(
         (mark, timer) -> {
           boolean mayBeHidden =
-              isIncomplete && !seen.containsKey(mark) && !mark.topic.equals(AlertRule.FAULTS);
+              kept.contains(mark) || (isIncomplete && !mark.topic.equals(AlertRule.FAULTS));
           timer.advance(
               seen.getOrDefault(mark, Set.of()),
-              mayBeHidden ? Duration.ZERO : step,
+              mayBeHidden && !seen.containsKey(mark) ? Duration.ZERO : step,
               AlertRule.clearingTime(mark.topic));
         });
     followAnnouncements(open, elapsed);
+  }
+
+  /**
+   * Returns the marks that keep incidents open during a maintenance. A machine that is stopped for
+   * a new drive no longer reports its dead one, which is no reason for an all-clear. Only the mark
+   * of the topic is kept, so that each further problem is still news.
+   */
+  private static Set<Mark> keptOpen(List<Finding> all, Map<String, Incident> open) {
+    return all.stream().noneMatch(MaintenanceFindings::replacesOthers)
+        ? Set.of()
+        : open.keySet().stream()
+            .filter(AlertRule::mayBeExcused)
+            .map(topic -> new Mark(topic, topic))
+            .collect(Collectors.toSet());
   }
 
   private boolean hasRecentFault(Map<String, Incident> open) {

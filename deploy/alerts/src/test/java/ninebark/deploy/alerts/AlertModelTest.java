@@ -187,6 +187,32 @@ class AlertModelTest {
   }
 
   @Test
+  void a_maintenance_ends_no_incident_and_hides_no_further_fault() {
+    var world = new World(Seeds.choose());
+    world.story = "-Dninebark.seed=" + world.seed;
+    var away = FindingText.MAINTENANCE_AWAY.with("machine s1", "4 h", "1 machine", "s1");
+    world.common.add(FindingText.WORKER_FAILS.with("repair", "20 min", "", ""));
+    world.expectWithin(6 * MINUTE, "repair");
+    world.loseDrive("d1");
+
+    world.common.clear();
+    world.common.add(away);
+    world.pass(HOUR);
+    assertThat(world.phone).as(world.story).extracting(Alert::type).containsExactly(ALERT, ALERT);
+
+    world.loseDrive("d2");
+    world.common.clear();
+    world.common.add(FindingText.MAINTENANCE_CATCHING_UP.with("machine s1", "3 h", "s1"));
+    world.pass(HOUR);
+    assertThat(world.phone).as(world.story).hasSize(3);
+
+    world.common.set(0, FindingText.MAINTENANCE.with("machine s1", "2 h", "s1"));
+    world.expectWithin(MINUTE, "RESOLVED");
+    world.expectWithin(HOUR, "RESOLVED");
+    world.assertIdle();
+  }
+
+  @Test
   void a_status_that_fails_or_hangs_is_a_finding_itself() {
     var unknown = FindingText.STATUS_UNKNOWN.with();
     var previous = Optional.of(List.of(REPAIR));

@@ -19,7 +19,7 @@ import ninebark.storagenode.units.Amounts;
  * failed, and no data is in danger. It never explains a failed drive, a failed request or an
  * unreadable object.
  */
-final class MaintenanceFindings {
+public final class MaintenanceFindings {
   /** What an absent machine causes until it has caught up. */
   private static final Set<FindingText> GAPS =
       EnumSet.of(
@@ -61,6 +61,17 @@ final class MaintenanceFindings {
     this.snapshot = snapshot;
     roster = snapshot.roster();
     marked = roster.inMaintenance();
+  }
+
+  /** Returns true if this finding stands in for others, which a maintenance has excused. */
+  public static boolean replacesOthers(Finding finding) {
+    return kind(finding) == FindingText.MAINTENANCE_AWAY
+        || kind(finding) == FindingText.MAINTENANCE_CATCHING_UP;
+  }
+
+  /** Returns true if a maintenance may excuse this kind of finding about background work. */
+  public static boolean isDelay(String kind) {
+    return DELAYS.stream().anyMatch(one -> one.name().equals(kind));
   }
 
   List<Finding> apply(List<Finding> all) {
