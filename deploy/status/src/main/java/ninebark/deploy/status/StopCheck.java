@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.placement.HandoffDisks;
@@ -20,6 +21,9 @@ import ninebark.storagenode.units.Amounts;
  * the real state, in which shards may be missing or moving, and other machines away. Pure.
  */
 public final class StopCheck {
+  /** A healthy replica lacks only the entries that are in transfer. */
+  private static final long MAX_LAG_ENTRIES = 1000;
+
   private final StatusEvaluation now;
   private final StatusSnapshot snapshot;
   private final Set<String> stopping;
@@ -152,21 +156,30 @@ public final class StopCheck {
 
   private int spareReplicas() {
     return snapshot.replicas() instanceof Replicas.Reported reported
-        ? reported
-            .groups(snapshot.trouble().partitions())
-            .mapToInt(group -> DataFolderTolerance.spareReplicas(group.without(absent)))
-            .min()
-            .orElseThrow()
+        ? remaining(reported).mapToInt(DataFolderTolerance::spareReplicas).min().orElseThrow()
         : 0;
+  }
+
+  /**
+   * Returns the replicas of each partition as they would be after the stop. A replica that has just
+   * returned commits nothing before it has caught up, and the index reports its lag only later.
+   */
+  private Stream<Replicas.Reported> remaining(Replicas.Reported reported) {
+    var unavailable = new TreeSet<>(absent);
+    reported.all().stream()
+        .filter(one -> one.lagEntries() > MAX_LAG_ENTRIES)
+        .forEach(one -> unavailable.add(one.name()));
+    return reported
+        .groups(snapshot.trouble().partitions())
+        .map(group -> group.without(unavailable));
   }
 
   private Optional<String> indexObstacle() {
     if (!(snapshot.replicas() instanceof Replicas.Reported reported)) {
       return Optional.of("the index does not respond");
     }
-    return reported
-        .groups(snapshot.trouble().partitions())
-        .filter(group -> !group.without(absent).hasMajority())
+    return remaining(reported)
+        .filter(group -> !group.hasMajority())
         .findFirst()
         .map(
             group ->

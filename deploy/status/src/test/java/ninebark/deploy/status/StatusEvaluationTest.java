@@ -1307,6 +1307,22 @@ class StatusEvaluationTest {
   }
 
   @Test
+  void a_replica_that_has_just_returned_counts_only_when_it_has_caught_up() {
+    formCluster();
+    for (long lagEntries : List.of(50_000L, 3L)) {
+      replicas =
+          new Replicas.Reported(
+              List.of(
+                  new Replicas.Replica("node-0", "az-1", true, Duration.ZERO, 0),
+                  new Replicas.Replica("node-1", "az-2", false, Duration.ZERO, 0),
+                  new Replicas.Replica("node-2", "az-3", false, Duration.ZERO, lagEntries)));
+
+      assertThat(obstaclesToStop("node-1")).hasSize(lagEntries == 3 ? 0 : 1);
+      assertThat(obstaclesToStop("node-2")).isEmpty();
+    }
+  }
+
+  @Test
   void an_az_in_maintenance_is_a_warning_without_an_alert_until_something_else_fails() {
     offline(0);
     offline(4);
