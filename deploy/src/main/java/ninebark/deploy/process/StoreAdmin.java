@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -357,8 +358,17 @@ final class StoreAdmin {
         workers.maintenance,
         status,
         () -> machines().roster(workers.maintenance.ends()),
-        () -> data.member().map(member -> MemberState.notServing(member.file())).orElse(Set.of()),
+        () -> data.member().map(this::notServing).orElse(Set.of()),
         data.member().map(member -> member.self().name()).orElse(""));
+  }
+
+  /** A gateway still answers while it stops, and must then not count on itself. */
+  private Set<String> notServing(Member member) {
+    var names = new HashSet<>(MemberState.notServing(member.file()));
+    if (readiness.isStopping()) {
+      names.add(member.self().name());
+    }
+    return names;
   }
 
   private Machines machines() {

@@ -26,7 +26,7 @@ import ninebark.storagenode.failure.Failures;
  * {@code POST /nodes/maintenance/end}.
  *
  * @param roster has no members in a single server
- * @param notServing asks all other members, and returns those that do not serve now
+ * @param notServing asks the members, and returns those that do not serve now
  * @param self the name of this machine
  */
 public record MaintenanceEndpoints(
