@@ -128,6 +128,14 @@ public final class Maintenance {
     refresh();
   }
 
+  /**
+   * Deletes the mark of a machine that leaves the cluster. No command could end it afterwards, and
+   * it would keep the machine's successor from receiving data.
+   */
+  public static void forget(Index index, String machine) throws IOException {
+    Reports.save(index, ROWS + machine, "");
+  }
+
   /** Deletes the marks that have expired, and returns the machines of the others. */
   private Set<String> withoutExpired(Reports rows) throws IOException {
     var all = parse(rows.list(ROWS));

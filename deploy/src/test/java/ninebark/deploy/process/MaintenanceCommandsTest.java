@@ -30,7 +30,8 @@ class MaintenanceCommandsTest {
         List.of(
             Founder.of("g1", "gateway,index,storage"),
             Founder.of("g2", "gateway,index,storage"),
-            Founder.of("g3", "gateway,index,storage")));
+            Founder.of("g3", "gateway,index,storage"),
+            Founder.of("extra1", "gateway")));
     // The replicas become voters one after the other.
     var pages = machines.pages("g3");
     Waiting.await(Duration.ofMinutes(3), () -> pages.page("/health/redundant").statusCode() == 200);
@@ -54,5 +55,18 @@ class MaintenanceCommandsTest {
     var _ = machines.store("g3").admin.readiness.beginStopping();
 
     assertThat(run(3, "g3", "node ok-to-stop g2")).contains("the index would lose the majority");
+  }
+
+  @Test
+  void the_maintenance_of_a_removed_machine_no_longer_pauses_rebalancing() throws Exception {
+    var maintenance = machines.store("g1").admin.workers.maintenance;
+    run(0, "g1", "node maintenance start extra1 --for 7d --force");
+    machines.stop("extra1");
+    assertThat(maintenance.ends()).containsOnlyKeys("extra1");
+
+    run(0, "g1", "node remove extra1");
+
+    maintenance.refresh();
+    assertThat(maintenance.ends()).isEmpty();
   }
 }

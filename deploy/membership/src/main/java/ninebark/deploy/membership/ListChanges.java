@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.metadata.Maintenance;
 import ninebark.metadata.SplitLimits;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.storagenode.ClusterMap;
@@ -194,6 +195,7 @@ public record ListChanges(
         replicas.remove(machine.name());
       }
     }
+    Maintenance.forget(changes.index(), machine.name());
     member.file().learn(Machines.update(changes.index(), stored -> stored.with(machine.removed())));
     WaitingDisks.NONE.save(changes.index(), machine);
     LOG.warn("machine {} is removed from the cluster", machine.name());
