@@ -129,6 +129,17 @@ public final class Maintenance {
   }
 
   /**
+   * Deletes the marks that are not in effect, so that no later change of the clocks revives them.
+   * Only a process whose clock is known to be right may call this. It is free if there are none.
+   */
+  public void deleteExpired() throws IOException {
+    var known = stored;
+    if (inEffect(known).size() < known.size()) {
+      end(Set.of());
+    }
+  }
+
+  /**
    * Deletes the mark of a machine that leaves the cluster. No command could end it afterwards, and
    * it would keep the machine's successor from receiving data.
    */

@@ -153,6 +153,7 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
       if (FailedDisks.replaceFailed(map.get(), this::status).isPresent()) {
         change("other disks take over the data of failed ones", this::replaced);
       }
+      maintenance.deleteExpired();
     }
   }
 

@@ -58,6 +58,10 @@ class MaintenanceFailoverTest {
 
   /** Runs a new leader, which knows the maintenance only from the index. */
   private Set<DiskId> givenUp() throws IOException {
+    return givenUp(new Maintenance(index, () -> now));
+  }
+
+  private Set<DiskId> givenUp(Maintenance ofLeader) throws IOException {
     var failover =
         new DiskFailover(
             map,
@@ -67,7 +71,7 @@ class MaintenanceFailoverTest {
             () -> true,
             _ -> {},
             () -> {},
-            new Maintenance(index, () -> now),
+            ofLeader,
             RepairConfig.DEFAULT.withGrace(Duration.ZERO),
             Duration.ZERO);
     failover.update();
@@ -129,6 +133,18 @@ class MaintenanceFailoverTest {
     stopForMaintenance(0);
     now = now.minus(Duration.ofDays(365));
     assertThat(ofOperator.ends()).isEmpty();
+  }
+
+  @Test
+  void a_mark_from_clocks_that_were_far_ahead_does_not_return_at_its_date() throws IOException {
+    assertThat(ofOperator.start(machine(0), Duration.ofHours(2), _ -> List.of())).isEmpty();
+    now = now.minus(Duration.ofDays(365));
+    assertThat(givenUp(ofOperator)).isEmpty();
+
+    now = now.plus(Duration.ofDays(360));
+    stop(0);
+
+    assertThat(givenUp()).containsExactly(disks.get(0));
   }
 
   @Test
