@@ -54,15 +54,22 @@ public final class DiskConsent {
 
   /** See {@link Admission.Cluster#addDisks}. */
   Optional<Set<DiskId>> report(Machine machine, List<DiskLocation> reported) throws IOException {
+    // The leader deletes the row after it has changed the map. In the other order, disks that it
+    // has just added would look like new ones without a consent.
+    var seen = WaitingDisks.read(changes.index(), machine);
     var disks = notInMap(reported);
     // Disks that the configuration rules out are refused at once.
     var _ = changes.label(machine, disks);
-    var row = WaitingDisks.read(changes.index(), machine);
+    var row = seen;
     if (!disks.equals(row.disks())) {
       if (!machine.holdsKeys() && !announcements.allows(machine.key())) {
         throw new IOException("this machine has reported other disks too often");
       }
-      row = WaitingDisks.update(changes.index(), machine, now -> now.reported(machine, disks));
+      row =
+          WaitingDisks.update(
+              changes.index(),
+              machine,
+              now -> now.equals(seen) ? now.reported(machine, disks) : now);
     }
 
     if (disks.isEmpty()) {

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
@@ -39,6 +40,7 @@ class DiskAdditionsTest {
   private int publicationCount;
   private int ledgerReadCount;
   private Interference beforePublication = () -> {};
+  private Interference beforeRequest = () -> {};
   private List<DiskConsent> gateways;
   private DiskAdditions leader;
 
@@ -50,6 +52,7 @@ class DiskAdditionsTest {
       new Index() {
         @Override
         public <R extends Reply> R submit(Command<R> command) throws IOException {
+          beforeRequest.run();
           if (command instanceof Command.ChangeClusterMap change && change.isLast()) {
             publicationCount++;
             beforePublication.run();
@@ -63,7 +66,8 @@ class DiskAdditionsTest {
         }
 
         @Override
-        public <R> R query(Query<R> query) {
+        public <R> R query(Query<R> query) throws IOException {
+          beforeRequest.run();
           // Every preview reads the totals.
           ledgerReadCount += query instanceof Query.ReadLedgerTotals ? 1 : 0;
           return rows.query(query);
@@ -159,6 +163,34 @@ class DiskAdditionsTest {
 
     assertThat(publicationCount + ledgerReadCount).isZero();
     assertThat(WaitingDisks.countWaiting(rows, machines)).as("no task for the owner").isEmpty();
+  }
+
+  @Test
+  void a_report_that_its_repetition_overtakes_at_any_point_asks_for_no_consent()
+      throws IOException {
+    var requestsLeft = new AtomicInteger();
+    for (int point = 0; requestsLeft.get() <= 0; point++) {
+      var machine = admit(3 + point, "storage");
+      Interference repetition =
+          () -> {
+            var _ = gateways.getLast().report(machine, disks(machine, 0, 4));
+            leader.run();
+          };
+      requestsLeft.set(point + 1);
+      beforeRequest =
+          () -> {
+            if (requestsLeft.decrementAndGet() == 0) {
+              repetition.run();
+            }
+          };
+
+      report(machine, 4);
+
+      beforeRequest = () -> {};
+      assertThat(WaitingDisks.countWaiting(rows, machines)).as("point " + point).isEmpty();
+      leader.run();
+      assertThat(report(machine, 4)).as("point " + point).isPresent();
+    }
   }
 
   @Test
