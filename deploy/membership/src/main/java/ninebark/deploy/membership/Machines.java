@@ -122,8 +122,9 @@ public record Machines(List<Machine> all) {
   }
 
   private static Optional<Machine> claimed(Optional<Machine> entry, Machine claimed) {
-    return entry
-        .filter(known -> !known.isRemoved() && claimed.version() > known.version())
+    var member = entry.filter(known -> !known.isRemoved());
+    return member
+        .filter(known -> claimed.version() > known.version())
         .map(
             known ->
                 known
@@ -131,7 +132,14 @@ public record Machines(List<Machine> all) {
                         claimed.address(),
                         known.holdsKeys() ? claimed.roles() : known.roles(),
                         claimed.version())
-                    .inRack(claimed.rack()));
+                    .inRack(claimed.rack()))
+        // A gateway of release 0.4.0 takes the version of a claim, but drops its rack.
+        .or(
+            () ->
+                member
+                    .filter(known -> claimed.version() == known.version())
+                    .filter(known -> known.rack().isEmpty() && claimed.rack().isPresent())
+                    .map(known -> known.inRack(claimed.rack())));
   }
 
   /** Adds a machine, unless its name was just taken or the index has no place for its replica. */

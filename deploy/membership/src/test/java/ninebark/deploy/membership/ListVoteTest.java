@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.Test;
 
@@ -35,6 +36,21 @@ class ListVoteTest {
     var forged = before.with(hidden).with(a.removed()).with(moved(b, 9)).with(moved(node, 9));
 
     assertThat(count(before, Map.of("a", before, "b", before, "stolen", forged))).isEqualTo(before);
+  }
+
+  @Test
+  void a_rack_that_gateways_of_the_previous_release_have_dropped_reaches_the_index_later() {
+    var withoutRack = node.changed(node.address(), node.roles(), 1);
+    var claim = withoutRack.inRack(Optional.of("top"));
+    var ofIndex = before.with(withoutRack);
+
+    var ofGateway = ofIndex.withClaim("node", claim);
+
+    assertThat(ofIndex.merge(ofGateway).withKey("node")).contains(claim);
+    assertThat(ofGateway.merge(ofIndex).withKey("node")).contains(claim);
+    // Any further change needs a new version, whose rate is limited.
+    assertThat(ofGateway.withClaim("node", claim.inRack(Optional.of("zenith"))))
+        .isEqualTo(ofGateway);
   }
 
   @Test
