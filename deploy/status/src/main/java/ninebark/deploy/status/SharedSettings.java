@@ -68,6 +68,7 @@ public final class SharedSettings implements Worker.Owner, AutoCloseable {
         Map.<String, Object>of(
             "classes", config.classes(),
             "cluster.partition-limits", config.cluster().partitionLimits(),
+            "device-classes", config.deviceClasses(),
             "durability", config.durability(),
             "garbage-collection", config.garbageCollection(),
             "lifecycle", config.lifecycle(),

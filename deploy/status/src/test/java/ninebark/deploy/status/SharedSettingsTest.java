@@ -47,4 +47,15 @@ class SharedSettingsTest {
     gateways.remove("b");
     assertThat(findingsOf("a", "access-log: true")).isEmpty();
   }
+
+  @Test
+  void device_classes_must_be_equal_because_the_leader_labels_all_new_disks() throws Exception {
+    index.submit(new Command.RaiseFeatureLevel(Features.LEVEL));
+    assertThat(findingsOf("b", "device-classes: {hdd: [node-2]}")).isEmpty();
+
+    assertThat(findingsOf("a", "access-log: true"))
+        .singleElement()
+        .asString()
+        .contains("device-classes.hdd is not set on a");
+  }
 }
