@@ -69,4 +69,17 @@ class MaintenanceCommandsTest {
     maintenance.refresh();
     assertThat(maintenance.ends()).isEmpty();
   }
+
+  @Test
+  void the_end_that_a_start_promises_holds_for_all_its_machines() {
+    var maintenance = machines.store("g1").admin.workers.maintenance;
+    run(0, "g1", "node maintenance start g1 --for 7d --force");
+    try {
+      var printed = run(0, "g1", "node maintenance start g1 g2 --for 1h --force");
+
+      assertThat(printed).contains("lasts until " + maintenance.ends().get("g2"));
+    } finally {
+      run(0, "g1", "node maintenance end g1 g2");
+    }
+  }
 }

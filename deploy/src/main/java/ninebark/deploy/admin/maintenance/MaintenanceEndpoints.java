@@ -2,6 +2,7 @@ package ninebark.deploy.admin.maintenance;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -121,7 +122,10 @@ public record MaintenanceEndpoints(
             names,
             members.describe(machines),
             members.arguments(machines),
-            Optional.ofNullable(maintenance.ends().get(names.getFirst())),
+            maintenance.ends().entrySet().stream()
+                .filter(mark -> machines.contains(mark.getKey()))
+                .map(Map.Entry::getValue)
+                .min(Comparator.naturalOrder()),
             names.stream().filter(offline::contains).toList()));
   }
 

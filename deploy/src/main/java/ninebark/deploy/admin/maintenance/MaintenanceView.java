@@ -10,7 +10,7 @@ import ninebark.deploy.status.Roster;
  *
  * @param subject the machines in words
  * @param arguments those that select them in a command
- * @param end absent if the maintenance has ended
+ * @param end the earliest end among the machines; absent if the maintenance has ended
  * @param offline those of the machines that do not serve, if the maintenance has ended
  */
 record MaintenanceView(
