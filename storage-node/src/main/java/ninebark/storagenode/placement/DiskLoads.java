@@ -35,6 +35,16 @@ final class DiskLoads {
     }
   }
 
+  /** With fewer groups, uploads have too little choice to fill a disk that lacks a position. */
+  private static final int MANY_GROUPS = 32;
+
+  /**
+   * The part of a position that does not count as load. A small store rounds each disk's share to
+   * the nearest position. A large one rounds it down, because a group is full with its fullest
+   * disk.
+   */
+  private final double rounding;
+
   private final FailureDomains domains;
   private final Map<DiskId, Integer> positions = new HashMap<>();
   private final Map<Pool, TreeSet<DiskLocation>> targets = new LinkedHashMap<>();
@@ -47,6 +57,7 @@ final class DiskLoads {
    */
   DiskLoads(FailureDomains domains, Collection<PlacementGroup> groups, List<DiskLocation> targets) {
     this.domains = domains;
+    rounding = groups.size() < MANY_GROUPS ? 0.5 : 0;
     for (var group : groups) {
       group.disks().forEach(disk -> positions.merge(disk, 1, Integer::sum));
     }
@@ -60,17 +71,14 @@ final class DiskLoads {
     return order;
   }
 
-  /** Returns the positions per weight that a disk would have with one more. */
+  /** Returns the load of a disk with one more position. */
   double cost(DiskLocation disk) {
-    return (positions.getOrDefault(disk.disk(), 0) + 1.0) / disk.weight();
+    return (positions.getOrDefault(disk.disk(), 0) + 1 - rounding) / disk.weight();
   }
 
-  /**
-   * Returns the positions per weight that a disk has now. A move pays if its target stays below
-   * that, because a group is full with its fullest disk.
-   */
+  /** Returns the load of a disk now. A move pays if the cost of its target is lower. */
   double relief(DiskLocation disk) {
-    return (double) positions.getOrDefault(disk.disk(), 0) / disk.weight();
+    return (positions.getOrDefault(disk.disk(), 0) - rounding) / disk.weight();
   }
 
   /** Returns the lowest cost of a disk that may take a position. */

@@ -375,7 +375,7 @@ final class GroupBuilder {
       disk.tieBreaker = random.nextInt();
       disk.overlap = 0;
       for (var level : Level.values()) {
-        var domain = disk.domains[level.ordinal()];
+        var domain = disk.domains[level.depth];
         domain.chosen = 0;
         domain.pool.extraLeft = goal.limit(level).extra(level.pool(disk.place.az()));
       }
@@ -390,7 +390,7 @@ final class GroupBuilder {
       chosen.add(best);
       best.drive.chosen++;
       for (var level : Level.values()) {
-        var domain = best.domains[level.ordinal()];
+        var domain = best.domains[level.depth];
         domain.pool.extraLeft -= ++domain.chosen > goal.limit(level).each() ? 1 : 0;
       }
       addOverlap(best);

@@ -21,15 +21,19 @@ import ninebark.storagenode.DiskLocation;
 public record SpreadGoal(Scheme scheme, List<Limit> limits) {
   /** The kinds of failure domains above a drive, the largest first. */
   enum Level {
-    AZ(DiskLocation::az),
+    AZ(0, DiskLocation::az),
     /** Racks of different AZs may have the same name. */
-    RACK(disk -> disk.az() + "/" + disk.rack()),
-    MACHINE(DiskLocation::node);
+    RACK(1, disk -> disk.az() + "/" + disk.rack()),
+    MACHINE(2, DiskLocation::node);
+
+    /** The number of levels above it. */
+    final int depth;
 
     @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
     final Function<DiskLocation, String> domain;
 
-    Level(Function<DiskLocation, String> domain) {
+    Level(int depth, Function<DiskLocation, String> domain) {
+      this.depth = depth;
       this.domain = domain;
     }
 
@@ -124,19 +128,19 @@ public record SpreadGoal(Scheme scheme, List<Limit> limits) {
   }
 
   Limit limit(Level level) {
-    return limits.get(level.ordinal());
+    return limits.get(level.depth);
   }
 
   SpreadGoal with(Level level, Limit limit) {
     var all = new ArrayList<>(limits);
-    all.set(level.ordinal(), limit);
+    all.set(level.depth, limit);
     return new SpreadGoal(scheme, all);
   }
 
   /** Returns how many domains may fail. What survives two AZs also survives two machines. */
   int survivedCount(Level level) {
     int count = 0;
-    for (var limit : limits.subList(0, level.ordinal() + 1)) {
+    for (var limit : limits.subList(0, level.depth + 1)) {
       count = Math.max(count, limit.survivedCount(scheme));
     }
     return count;

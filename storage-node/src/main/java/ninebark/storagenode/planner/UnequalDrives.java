@@ -88,17 +88,17 @@ final class UnequalDrives {
   }
 
   private Stream<Scheme> possible() {
-    return SchemeChoice.all(1, mostParity).filter(code -> bytes(code) > 0);
+    // As with equal drives, no goal justifies more than three full copies.
+    return SchemeChoice.all(1, mostParity)
+        .filter(code -> (code.k() > 1 || code.m() <= 2) && bytes(code) > 0);
   }
 
   private static boolean hasParityOf(Schemes one, Schemes other) {
     return one.longTerm().m() >= other.longTerm().m() && one.upload().m() >= other.upload().m();
   }
 
-  /** As with equal drives, no goal justifies more than three full copies. */
   private boolean isAffordable(Scheme code) {
-    return (code.k() > 1 || code.m() <= 2)
-        && bytes(code) >= AFFORDABLE_SHARE * mostBytes(_ -> true);
+    return bytes(code) >= AFFORDABLE_SHARE * mostBytes(_ -> true);
   }
 
   /** The code of uploads must reach as much of the drives, or uploads would stop too early. */

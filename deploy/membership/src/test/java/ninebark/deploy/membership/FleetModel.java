@@ -46,9 +46,9 @@ public final class FleetModel {
    * The share of a promise, or of a founded cluster, that can always be filled. A drive has about
    * twelve whole positions, so no cluster is perfectly even.
    */
-  private static final double LEAST_SHARE = 0.96;
+  private static final double LEAST_SHARE = 0.93;
 
-  /** The share of a founded cluster that can be filled after nine of ten steps. */
+  /** The share of a founded cluster after nine of ten steps. */
   private static final double USUAL_SHARE = 0.98;
 
   /** The most that an addition moves, in multiples of the minimum. */
