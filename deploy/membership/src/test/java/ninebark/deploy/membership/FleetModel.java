@@ -51,12 +51,13 @@ public final class FleetModel {
   /** The share of a founded cluster after nine of ten steps. */
   private static final double USUAL_SHARE = 0.98;
 
-  /** The most that an addition moves, in multiples of the minimum. */
-  private static final double MOST_TRAFFIC = 1.5;
+  /** The most that 19 of 20 additions move, in multiples of the minimum. */
+  private static final double USUAL_TRAFFIC = 1.5;
 
-  /** The same if it lets more fail, for which the minimum here is only a lower bound. */
-  private static final double MOST_TRAFFIC_FOR_PROTECTION = 3;
+  /** The same for all. One that changes the spread needs more than the minimum counted here. */
+  private static final double MOST_TRAFFIC = 2.5;
 
+  private static final String MOVED = "moved multiple of the minimum";
   private static final String OF_FOUNDED = "fillable share of a founded cluster's space";
 
   private final Map<String, List<Double>> figures;
@@ -114,9 +115,11 @@ public final class FleetModel {
               values.size());
         });
     var shares = figures.get(OF_FOUNDED);
-    assertThat(shares.get(shares.size() / 10))
-        .as("rule 2: the usual space")
-        .isGreaterThan(USUAL_SHARE);
+    assertThat(shares.get(shares.size() / 10)).as("rule 2: usual space").isGreaterThan(USUAL_SHARE);
+    var moved = figures.get(MOVED).reversed();
+    assertThat(moved.get(Math.max(1, moved.size() / 20)))
+        .as("rule 2: usual traffic")
+        .isLessThan(USUAL_TRAFFIC);
   }
 
   private void runHistory(int stepCount) throws Exception {
@@ -226,9 +229,7 @@ public final class FleetModel {
       rules.assertThat(codes()).as("rule 1: the codes after a join").isEqualTo(codes);
       rules.assertThat(preview.lostSpace()).as("rule 3: space after a join").isEmpty();
       checkSurvives(fleet.tolerance(fleet.map), survived, "rule 3: as much as before the join");
-      var promised = fleet.shape().tolerance().orElseThrow();
-      boolean survivesMore = !promised.description().equals(survived.description());
-      checkTraffic(disks, heldByAz, before, survivesMore);
+      checkTraffic(disks, heldByAz, before);
     }
     check(preview);
   }
@@ -238,10 +239,7 @@ public final class FleetModel {
    * and takes from each machine the shards that it may no longer have of a stripe.
    */
   private void checkTraffic(
-      List<DiskLocation> added,
-      Map<String, Double> heldByAz,
-      ClusterMap before,
-      boolean survivesMore) {
+      List<DiskLocation> added, Map<String, Double> heldByAz, ClusterMap before) {
     var ids = added.stream().map(DiskLocation::disk).collect(Collectors.toSet());
     var positions =
         fleet.longTermGroups(fleet.map).stream().flatMap(group -> group.disks().stream()).toList();
@@ -254,16 +252,11 @@ public final class FleetModel {
         fleet.heldBytesByAz().entrySet().stream()
             .mapToDouble(az -> Math.max(0, az.getValue() - heldByAz.getOrDefault(az.getKey(), 0.0)))
             .sum();
-    var kind = survivesMore ? " if more may fail afterwards" : "";
-    double most = survivesMore ? MOST_TRAFFIC_FOR_PROTECTION : MOST_TRAFFIC;
-    double moved = note("moved multiple of the minimum" + kind, fleet.movedBytes / least);
+    double moved = note(MOVED, fleet.movedBytes / least);
     double crossing =
-        note("avoidable traffic between AZs" + kind, (fleet.crossingBytes - leastCrossing) / least);
-    rules.assertThat(moved).as("rule 2: moved bytes").isLessThanOrEqualTo(most);
-    rules
-        .assertThat(crossing)
-        .as("rule 2: bytes that leave their AZ")
-        .isLessThanOrEqualTo(most - 1);
+        note("avoidable traffic between AZs", (fleet.crossingBytes - leastCrossing) / least);
+    rules.assertThat(moved).as("rule 2: moved bytes").isLessThan(MOST_TRAFFIC);
+    rules.assertThat(crossing).as("rule 2: bytes that leave their AZ").isLessThan(1);
   }
 
   /**
