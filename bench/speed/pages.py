@@ -175,7 +175,7 @@ def method(subject, saved):
 
 
 def at_rest(title):
-    """Returns the figures of Ninebark, MinIO and Garage in a row that bench/rest/run has published."""
+    """Returns the figures of Ninebark, MinIO and Garage in a row that bench/idle/run has published."""
     page = (ROOT / "bench/NUMBERS.md").read_text()
     head, line = (re.search(rf"^\| {first} \| (.*) \|$", page, re.M)[1].split(" | ") for first in ("at rest", f"server: {title}"))
     return [dict(zip(head, line)).get(column) or "–" for column in ("after", "MinIO", "Garage")]
