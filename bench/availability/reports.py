@@ -138,11 +138,11 @@ def published(page):
     """Returns the lines of the published table, and the cells of MinIO and Garage by their fault."""
     lines = page.read_text().split(BEGIN)[1].split(END)[0].splitlines()
     rows = [[part.strip("` ") for part in line.split("|")[1:-1]] for line in lines if line.startswith("| `")]
-    return lines, {row[0].removesuffix("+rest"): row[-2:] for row in rows}
+    return lines, {row[0].removesuffix("+idle"): row[-2:] for row in rows}
 
 
 def table(folder, page):
-    """Another store keeps its published column unless it was measured again. It has no state of rest, so its plain runs stand for those too."""
+    """Another store keeps its published column unless it was measured again. It has no idle state, so its plain runs stand for those too."""
     old_lines, old_cells = published(page)
     own, minio, garage = (saved_runs(folder, store) for store in ("ninebark", "minio", "garage"))
     if not own:
@@ -156,7 +156,7 @@ def table(folder, page):
             lines += [line for line in old_lines if line.startswith(f"{name} was measured")]
     lines += ["", "| fault | victim | Ninebark | aim | alerts, all-clears | MinIO | Garage |", "|---|---|---|---|---|---|---|"]
     for fault, variant in sorted(own, key=lambda key: (list(FAULTS).index(key[0].split("+")[0]), key)):
-        run, plain = own[fault, variant], fault.removesuffix("+rest")
+        run, plain = own[fault, variant], fault.removesuffix("+idle")
         others = [cell(runs.get((fault, "")) or runs.get((plain, ""))) if runs else old for runs, old in zip((minio, garage), old_cells.get(plain, [cell(None)] * 2))]
         lines.append(f"| `{fault}` | {variant} | {cell(run)} | {outcome(run)} | {alerts(run)} | {' | '.join(others)} |")
     missing = [f"`{fault}`" for fault in FAULTS if all(fault != measured.split("+")[0] for measured, _ in own)]

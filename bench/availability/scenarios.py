@@ -13,10 +13,10 @@ from machines import MACHINES, now, spawn, until
 from reports import report
 from stores import Ninebark
 
-REST_LIMIT = 600
+IDLE_LIMIT = 600
 RETURN_TIME = 32  # seconds after which Ninebark no longer excuses a machine that has returned from a planned stop
 WARM_UP = "none@15"
-SCENARIO = re.compile(r"([\w-]+)(\+kill|\+rest)?(?::(leader|follower))?(?:@(\d+))?")
+SCENARIO = re.compile(r"([\w-]+)(\+kill|\+idle)?(?::(leader|follower))?(?:@(\d+))?")
 
 
 def roles(store):
@@ -27,13 +27,13 @@ def roles(store):
     return sorted(MACHINES, key=lambda m: (m != leader, m != store.last_victim))
 
 
-def rest(store):
-    """Waits until all machines rest. Other stores have no such state, and only get a pause."""
+def await_idle(store):
+    """Waits until all machines are idle. Other stores have no such state, and only get a pause."""
     time.sleep(CALM)
     began = now()
     while isinstance(store, Ninebark) and not all(store.metric(m, "resting") for m in MACHINES):
-        if now() - began > REST_LIMIT:
-            raise RuntimeError(f"the cluster has not come to rest within {REST_LIMIT} s")
+        if now() - began > IDLE_LIMIT:
+            raise RuntimeError(f"the cluster has not become idle within {IDLE_LIMIT} s")
         time.sleep(CALM)
     time.sleep(CALM)
 
@@ -48,15 +48,15 @@ def revive(store):
 def scenario(store, name):
     options = store.options
     fault, variant, role, seconds = SCENARIO.fullmatch(name).groups()
-    dies, rests = variant == "+kill", variant == "+rest"
+    dies, is_idle = variant == "+kill", variant == "+idle"
     counts_alerts = isinstance(store, Ninebark) and not options.hurry and name != WARM_UP
     if roles(store)[role == "follower"] != store.last_victim:
         until(store.is_whole, CALM if options.hurry and not dies else options.settle)
     seconds, was_whole, load = int(seconds or options.seconds), store.is_whole(), Load(store)
     was_calm = load.calm(now() - CALM / 2, 20) is not None
-    if rests:
+    if is_idle:
         load.end()
-        rest(store)
+        await_idle(store)
     order = roles(store)
     victim, other = order[role == "follower"], order[2]
     run = {"name": name, "split": store.is_split, "setting": options.setting, "clock": time.strftime("%T"),
@@ -66,7 +66,7 @@ def scenario(store, name):
     excluded_before = store.exclusions()
     store.last_victim, began = victim, now()
     with FAULTS[fault][1](store, victim, other):
-        if rests:  # The load begins before any probe at rest can find the fault, which is the worst case.
+        if is_idle:  # The load begins before any probe of the idle cluster can find the fault, which is the worst case.
             began, load = now(), Load(store)
         time.sleep(max(0, seconds - 7))
         asking = spawn(lambda: seconds >= 20 and run.update(status=store.status(run["asked"]), status_at=now() - began))

@@ -174,10 +174,10 @@ def method(subject, saved):
             + (f" The compilers of this release then still took {100 * median(compiling):.0f} % of its CPU time in a typical round." if compiling else ""))
 
 
-def at_rest(title):
+def when_idle(title):
     """Returns the figures of Ninebark, MinIO and Garage in a row that bench/idle/run has published."""
     page = (ROOT / "bench/NUMBERS.md").read_text()
-    head, line = (re.search(rf"^\| {first} \| (.*) \|$", page, re.M)[1].split(" | ") for first in ("at rest", f"server: {title}"))
+    head, line = (re.search(rf"^\| {first} \| (.*) \|$", page, re.M)[1].split(" | ") for first in ("when idle", f"server: {title}"))
     return [dict(zip(head, line)).get(column) or "–" for column in ("after", "MinIO", "Garage")]
 
 
@@ -191,7 +191,7 @@ def summary(saved, root=""):
     peers, (space, advised), (default, default_advised) = ("minio", "garage"), planned("--parity 2"), planned("(default)")
     worst = [min((row for row in saved if row.is_rate and lead(saved[row], peer)), key=lambda row: lead(saved[row], peer).mean, default=None) for peer in peers]
     lines = [["space of six 8 TB drives, if any two may fail", space, f"{(6 - 2) * 8} TB", f"{6 * 8 // 3} TB"],
-             ["one server at rest: share of a core", *at_rest("share of a core")], ["one server at rest: memory", *at_rest("resident memory")],
+             ["one idle server: share of a core", *when_idle("share of a core")], ["one idle server: memory", *when_idle("resident memory")],
              *([row.title, *cells(row, results, (CURRENT, *peers))] for row, results in saved.items() if row.name in FRONT_ROWS or row in worst)]
     text = (f"The first row needs `--parity 2`. By default, Ninebark survives the failure of three of these drives, and leaves {default}.\n"
             f"Because it needs room to work and keeps deleted data for a while, plan to fill {advised} of the {space}, or {default_advised} of the {default}.\n")
