@@ -189,11 +189,14 @@ final class MovePlanner {
         // While a much emptier disk is being filled, moves between the others would be in vain.
         double mostCost =
             emptiest.map(to -> (disks.relief(from) + disks.cost(to)) / 2).orElse(Double.MAX_VALUE);
-        if (isGain(disks.relief(from), disks.leastCost())
-            && largestGain(scheme, from, mostCost).orElse(null) instanceof Target move) {
-          begin(move);
+        var move =
+            isGain(disks.relief(from), disks.leastCost())
+                ? largestGain(scheme, from, mostCost)
+                : Optional.<Target>empty();
+        if (move.isPresent()) {
+          begin(move.get());
           waiting.addLast(from);
-          emptiest = Stream.concat(emptiest.stream(), Stream.of(move.to)).min(disks.order());
+          emptiest = Stream.concat(emptiest.stream(), Stream.of(move.get().to)).min(disks.order());
         }
       }
     }

@@ -88,7 +88,8 @@ public final class SpreadGoals {
                 () ->
                     map.groups(StripeKind.of(scheme)).stream()
                         .map(this::reached)
-                        .reduce(Protection::and))
+                        .reduce(Protection::and)
+                        .map(weakest -> weakest.withAzs(1)))
             .orElse(Protection.none(scheme)));
   }
 
@@ -120,13 +121,15 @@ public final class SpreadGoals {
     }
     // The codes of machines with a single drive count on a drive for each shard, if there is one.
     boolean needsAll = tree.dividesSingleDrives() && tree.drives().size() >= scheme.n();
+    int azCount = Math.min(1, kept.azCount());
+    var levels = capacity.distinctLevels();
     var least =
         new Protection(
             scheme,
-            1,
-            codes.keepsSpare() ? scheme.m() - 1 : scheme.n(),
-            1,
-            needsAll ? scheme.m() : 1);
+            azCount,
+            codes.keepsSpare() && azCount > 0 ? scheme.m() - 1 : scheme.n(),
+            levels.contains(Level.RACK) ? 1 : 0,
+            needsAll ? scheme.m() : levels.contains(Level.MACHINE) ? 1 : 0);
     long mostBytes =
         mostBytes(possible(least, widest, capacity), capacity, capacity.rawBytes() / scheme.n());
     var demand = possible(least.or(kept), widest, capacity);
@@ -142,7 +145,7 @@ public final class SpreadGoals {
             new Protection(
                 scheme,
                 widest.survivedCount(Level.AZ),
-                widest.limit(Level.AZ).most(),
+                widest.survivedCount(Level.AZ) > 0 ? widest.limit(Level.AZ).most() : scheme.n(),
                 scheme.m(),
                 scheme.m()));
     var safest = machinesFirst(widest, ofAzs, capacity, capacity.new Room(1));
@@ -248,36 +251,40 @@ public final class SpreadGoals {
   }
 
   /**
-   * Selects the disks that a code may spread to. If the chosen code of one AZ cannot survive one of
-   * two, it stays in the first. On both, its data would be lost with either, so a join that is
-   * abandoned halfway would destroy it. That does not hold for classes that need survive no AZ.
+   * Selects the disks that a code may spread to. A chosen code that lies in one AZ stays there
+   * until it can survive the loss of one. On several AZs, its data would be lost with any of them.
+   * That does not hold for storage classes that need survive no AZ.
    */
   public static Predicate<DiskLocation> reachable(ClusterMap map, Scheme scheme) {
-    var disks = map.remainingDisks();
     var codes = map.codes().orElse(ChosenCodes.NONE);
-    if (scheme.k() <= scheme.m()
-        || map.domains().isSingleServer()
+    if (map.domains().isSingleServer()
         || !codes.contains(scheme)
-        || codes.protection(scheme).filter(kept -> kept.azCount() == 0).isPresent()
-        || azs(disks).size() != 2) {
+        || codes.protection(scheme).filter(kept -> kept.azCount() == 0).isPresent()) {
       return _ -> true;
     }
-    var groups = map.groups().stream().filter(group -> group.scheme().equals(scheme)).toList();
-    var counts =
+    var diskCounts =
+        map.remainingDisks().stream()
+            .collect(Collectors.groupingBy(DiskLocation::az, Collectors.counting()));
+    if (diskCounts.values().stream().mapToLong(count -> Math.min(count, scheme.m())).sum()
+        >= scheme.n()) {
+      return _ -> true;
+    }
+    var groups = map.groups(StripeKind.of(scheme));
+    var groupCounts =
         groups.stream()
-            .map(group -> azs(GroupSpread.places(map, group.disks())))
-            .collect(Collectors.groupingBy(azs -> azs, Collectors.counting()));
-    for (var az : azs(disks)) {
-      Predicate<DiskLocation> isInAz = disk -> disk.az().equals(az);
-      if (2 * counts.getOrDefault(Set.of(az), 0L) > groups.size()
-          && disks.stream().filter(isInAz).count() >= scheme.n()) {
-        return isInAz;
+            .collect(Collectors.groupingBy(group -> azs(map, group), Collectors.counting()));
+    for (var az : diskCounts.keySet()) {
+      if (2 * groupCounts.getOrDefault(Set.of(az), 0L) > groups.size()
+          && diskCounts.get(az) >= scheme.n()) {
+        return disk -> disk.az().equals(az);
       }
     }
     return _ -> true;
   }
 
-  private static Set<String> azs(List<DiskLocation> disks) {
-    return disks.stream().map(DiskLocation::az).collect(Collectors.toSet());
+  private static Set<String> azs(ClusterMap map, PlacementGroup group) {
+    return GroupSpread.places(map, group.disks()).stream()
+        .map(DiskLocation::az)
+        .collect(Collectors.toSet());
   }
 }

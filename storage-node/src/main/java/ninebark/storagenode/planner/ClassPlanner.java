@@ -280,7 +280,18 @@ public final class ClassPlanner {
       return Optional.empty();
     }
     var tree = map.domains();
-    return Optional.of(tree.isSingleServer() ? widest : widest.at(goal(kind), tree));
+    if (tree.isSingleServer()) {
+      return Optional.of(widest);
+    }
+    var planned = widest.at(goal(kind), tree);
+    // Positions stay within their device class, and codes may stay in an AZ, so moves help little.
+    boolean isConfined =
+        !hasOneDeviceClass(kind.deviceClass())
+            || !reachableDisks(kind).equals(disksOf(kind.deviceClass()));
+    return Optional.of(
+        isConfined && !map.groups(kind).isEmpty()
+            ? planned.and(FaultTolerance.of(map.groups(kind), tree))
+            : planned);
   }
 
   /** New codes owe the earlier groups nothing, so they are spread like those of a new store. */

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -25,6 +26,7 @@ import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.Capacity;
 import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.placement.SpreadGoals;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -203,8 +205,8 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
    */
   public Optional<Offer> offer(ClusterMap map) throws ConfigException {
     var need = need(map);
-    if (need.isPresent()) {
-      return Optional.of(new Offer(need.get(), true));
+    if (need.isPresent() || !map.draining().isEmpty()) {
+      return need.map(reason -> new Offer(reason, true));
     }
     var present = new ClassPlanner(map, attainable(map));
     var wanted = forNewStore(map, wantedParities(map), ofNewStore(map));
@@ -304,7 +306,7 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
    * codes while it waits for failed disks, because new groups would be placed on those too.
    *
    * @param changed that map with further disks, or without the machines that were removed
-   * @param stored counts only if the disks {@linkplain #changesDisks change}
+   * @param stored counts only if disks {@linkplain #changesDisks change} or drain
    */
   public ClusterMap plan(ClusterMap before, ClusterMap changed, GroupBytes stored)
       throws ConfigException {
@@ -313,15 +315,16 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
       return following(before, withProtectionOfNewStore(first));
     }
     if (awaitsDisks(changed)) {
-      return spread(before, changed, keepCodes(before, changed));
+      return keepProtection(before, changed, keepCodes(before, changed));
     }
     if (isNearlyEmpty(stored) && isRebuilt(before, changed)) {
       return chooseAll(before, changed);
     }
-    // The owner has agreed to a drain, whose codes may have waited for failed disks. The disks of a
-    // removed machine drain too, but they have failed.
-    boolean followsDrain = kind == Kind.SERVER || !changed.failed().containsAll(changed.draining());
-    return spread(
+    // The codes for a drain may have waited for failed disks. In a cluster, the disks of removed
+    // machines drain too, so the owner's consent to one drain says nothing about the others.
+    boolean followsDrain =
+        kind == Kind.SERVER || (isNearlyEmpty(stored) && !changed.draining().isEmpty());
+    return keepProtection(
         before,
         changed,
         followsDrain ? keepFittingCodes(before, changed) : keepCodes(before, changed));
@@ -351,22 +354,42 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
   }
 
   /**
-   * Decides how widely the groups of a cluster are spread after its disks or codes have changed. If
-   * machines leave, it becomes like a new cluster. Otherwise it survives at least as much as
-   * before.
+   * Lets the groups of a cluster survive as much as before its disks have changed. What the repair
+   * of a removed machine has given up stays so, because regaining it could take most of the space.
    */
-  private ClusterMap spread(ClusterMap before, ClusterMap changed, ClusterMap planned) {
+  private ClusterMap keepProtection(ClusterMap before, ClusterMap changed, ClusterMap planned) {
     if (!changesDisks(before, changed) && planned.codes().equals(before.codes())) {
       return planned;
     }
-    boolean staysWhole =
-        remaining(changed, DiskLocation::node).containsAll(remaining(before, DiskLocation::node))
-            && shape(planned).schemes().equals(shape(before).schemes());
-    return recorded(
-        before,
-        staysWhole
-            ? withProtectionOf(planned, withProtectionOf(planned, before))
-            : withProtectionOfNewStore(planned));
+    var kept = withProtectionOf(planned, before);
+    if (!hasNewMachines(before, changed) && losesMachines(before, changed)) {
+      kept = combinedWithGroups(kept, Protection::and);
+    }
+    return recorded(before, withProtectionOf(planned, kept));
+  }
+
+  /** Combines the recorded protection with what the groups of the map survive now. */
+  private ClusterMap combinedWithGroups(ClusterMap map, BinaryOperator<Protection> combine) {
+    var reached = new SpreadGoals(withProtections(map, List.of()));
+    return withProtections(
+        map,
+        protections(map).stream()
+            .map(
+                one ->
+                    combine
+                        .apply(one, reached.kept(one.scheme()))
+                        .withAzs(config.demandedAzCount()))
+            .toList());
+  }
+
+  private static boolean hasNewMachines(ClusterMap before, ClusterMap changed) {
+    var known = before.disks().stream().map(DiskLocation::node).collect(Collectors.toSet());
+    return !known.containsAll(remaining(changed, DiskLocation::node));
+  }
+
+  private static boolean losesMachines(ClusterMap before, ClusterMap changed) {
+    return !remaining(changed, DiskLocation::node)
+        .containsAll(remaining(before, DiskLocation::node));
   }
 
   /**
@@ -374,10 +397,7 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
    * could not read that record, so the first one waits for a join, which ends the way back.
    */
   private ClusterMap recorded(ClusterMap before, ClusterMap planned) {
-    boolean mayRecord =
-        !protections(before).isEmpty()
-            || !remaining(before, DiskLocation::node)
-                .containsAll(remaining(planned, DiskLocation::node));
+    boolean mayRecord = !protections(before).isEmpty() || hasNewMachines(before, planned);
     var next = mayRecord ? planned : withProtections(planned, List.of());
     return following(before, rebalancing(before, next));
   }
@@ -507,7 +527,7 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
       return new Relocation.Result.Refused(reason + "; " + remedy(marked));
     }
     var before = shape(map);
-    // The codes that follow once the other failed disks are back need the same checks.
+    // The codes that are needed once the other failed disks are back must pass the same checks.
     var withoutFailed = marked.next(map.disks(), map.groups(), draining, map.balancing(), Set.of());
     var end =
         awaitsDisks(marked)
@@ -531,7 +551,7 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
 
   private static String remedy(ClusterMap marked) {
     return awaitsDisks(marked)
-        ? "the codes can become narrower when the failed disks are replaced, drained or removed"
+        ? "for narrower codes, repeat the drain when the failed disks are replaced, drained or removed"
         : "add a drive of the same device class first, or configure a narrower scheme";
   }
 
@@ -556,7 +576,8 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
               ? map.activeGroups().stream().anyMatch(group -> !used.contains(group.scheme()))
                   || present.lostProtection(shape(renewed)).isPresent()
               : 2 * present.reencodedBytes(stored) > stored.total();
-      return new Relocation.Result.Planned(takesOtherCodes ? renewed : changed);
+      return new Relocation.Result.Planned(
+          takesOtherCodes ? renewed : combinedWithGroups(changed, Protection::or));
     } catch (ConfigException impossible) {
       return new Relocation.Result.Refused(Failures.describe(impossible));
     }
@@ -568,7 +589,13 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
       return new Relocation.Result.Planned(changed);
     }
     try {
-      var planned = spread(before, changed, keepFittingCodes(before, changed));
+      var fitting = keepFittingCodes(before, changed);
+      // Without a machine, or with other codes, a cluster becomes like a new one.
+      var planned =
+          losesMachines(before, changed)
+                  || !shape(fitting).schemes().equals(shape(before).schemes())
+              ? recorded(before, withProtectionOfNewStore(fitting))
+              : keepProtection(before, changed, fitting);
       if ((isNearlyEmpty(stored) && isRebuilt(before, changed))
           || shape(planned).shortage(stored).isPresent()) {
         planned = chooseAll(before, changed);

@@ -15,6 +15,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.placement.FaultTolerance;
+import ninebark.storagenode.placement.SpreadGoals;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -60,13 +61,19 @@ public final class StoreShape {
     var kinds = standard();
     var empty =
         new ClassPlanner(
-            new ClusterMap(map.cluster(), 0, map.remainingDisks(), List.of())
+            new ClusterMap(map.cluster(), 0, usedDisks(), List.of())
                 .withCodes(map.codes().map(codes -> codes.withProtections(List.of()))),
             config);
     var both = List.of(kinds.upload(), kinds.longTerm());
     both.forEach(empty::addGroups);
     return Optional.of(empty.map())
         .filter(_ -> both.stream().noneMatch(kind -> empty.map().groups(kind).isEmpty()));
+  }
+
+  /** Returns the disks to which the data of the class STANDARD can spread. */
+  public List<DiskLocation> usedDisks() {
+    var isReachable = SpreadGoals.reachable(map, standard().longTerm().scheme());
+    return map.remainingDisks().stream().filter(isReachable).toList();
   }
 
   /** Returns how the class STANDARD stores its data. */

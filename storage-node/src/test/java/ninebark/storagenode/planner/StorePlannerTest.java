@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -366,6 +367,97 @@ class StorePlannerTest {
     store.changeCodes(store.planner);
     assertThat(store.planner.offer(store.map)).isEmpty();
     assertThat(store.tolerance().azs().survived()).isPositive();
+  }
+
+  private static final String LARGE = "20 20 20 20";
+
+  /**
+   * Returns twelve small machines in three AZs, beside which three large ones stay mostly empty.
+   */
+  private static PlannedStore unequalCluster() throws ConfigException {
+    var store = new PlannedStore(Collections.nCopies(12, "4 4 4 4"), 3);
+    store.storedBytes = PlannedStore.TB;
+    for (int machine = 12; machine < 15; machine++) {
+      store.add(machine, LARGE + " " + LARGE);
+    }
+    assertThat(store.tolerance().nodes().survived()).isEqualTo(5);
+    return store;
+  }
+
+  @Test
+  void large_machines_take_protection_away_only_if_the_owner_agrees() throws ConfigException {
+    var store = unequalCluster();
+    double bytes = store.filledBytes();
+    assertThat(store.planner.offer(store.map)).isPresent();
+    assertThat(store.planner.changeCodes(store.map, Map.of(), store.stored(), false).toString())
+        .contains("--accept-less-protection");
+
+    store.changeCodes(store.planner);
+    assertThat(store.filledBytes()).isGreaterThan(1.5 * bytes);
+  }
+
+  @Test
+  void the_removal_of_a_dead_machine_takes_no_further_protection_away() throws ConfigException {
+    var store = unequalCluster();
+    store.lose(0);
+    int survived = store.tolerance().nodes().survived();
+    store.removeLost(0);
+    assertThat(store.tolerance().nodes().survived())
+        .isGreaterThanOrEqualTo(survived)
+        .isGreaterThan(1);
+  }
+
+  @Test
+  void a_cancelled_drain_takes_no_protection_away() throws ConfigException {
+    var store = unequalCluster();
+    var leaving = store.disksOf(0);
+    store.publish(
+        PlannedStore.planned(store.planner.drain(store.map, leaving, store.stored(), true)));
+    store.finish(
+        PlannedStore.planned(store.planner.cancelDrain(store.map, leaving, store.stored())));
+    assertThat(store.tolerance().nodes().survived()).isEqualTo(5);
+  }
+
+  @Test
+  void the_consent_to_a_drain_lets_no_removal_change_the_codes() throws ConfigException {
+    var store = new PlannedStore(Collections.nCopies(4, LARGE + " " + LARGE), 4);
+    store.storedBytes = PlannedStore.TB;
+    var code = store.code();
+    var disk = store.disksOf(0).subList(0, 1);
+    store.finish(PlannedStore.planned(store.planner.drain(store.map, disk, store.stored(), false)));
+    store.lose(3);
+    store.removeLost(3);
+    assertThat(store.code()).isEqualTo(code);
+    assertThat(store.planner.offer(store.map).orElseThrow().isNeeded()).isTrue();
+  }
+
+  @Test
+  void a_code_that_survives_no_machine_stays_on_the_first_of_three() throws ConfigException {
+    var fourteen = "8 ".repeat(14).strip();
+    var store = new PlannedStore(fourteen + " / 8");
+    store.drain(store.disksOf(1));
+    store.storedBytes = PlannedStore.TB;
+    store.add(1, fourteen);
+    store.add(2, fourteen);
+    assertThat(store.map.groups(StripeKind.of(store.code())))
+        .allMatch(group -> store.disksOf(0).containsAll(group.disks()));
+    assertThat(store.planner.offer(store.map).orElseThrow().isNeeded()).isTrue();
+  }
+
+  @Test
+  void a_cluster_of_the_previous_release_gets_no_newer_map_before_a_machine_joins()
+      throws ConfigException {
+    var store = new PlannedStore(Collections.nCopies(4, "8 8 8 8"), 4);
+    store.map =
+        store.map.withCodes(store.map.codes().map(codes -> codes.withProtections(List.of())));
+    var leaving = store.disksOf(0);
+    store.publish(
+        PlannedStore.planned(store.planner.drain(store.map, leaving, GroupBytes.NONE, true)));
+    store.finish(
+        PlannedStore.planned(store.planner.cancelDrain(store.map, leaving, GroupBytes.NONE)));
+    assertThat(store.map.codes().orElseThrow().protections()).isEmpty();
+    store.add(4, "8 8 8 8");
+    assertThat(store.map.codes().orElseThrow().protections()).isNotEmpty();
   }
 
   @Test

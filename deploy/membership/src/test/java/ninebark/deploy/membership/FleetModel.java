@@ -134,10 +134,16 @@ public final class FleetModel {
         usualBox = CATALOGUE[random.nextInt(CATALOGUE.length)];
       }
       int room = mostMachines - machineNames().size();
-      switch (random.nextInt(room > 0 ? 10 : 5)) {
-        case 0, 1 -> loseMachine(/* isReplaced= */ false);
-        case 2 -> loseMachine(/* isReplaced= */ true);
-        case 3 -> drain();
+      int act = random.nextInt(room > 0 ? 10 : 5);
+      switch (act) {
+        case 0, 1, 2, 3 -> {
+          var leaving = dispensableMachine();
+          if (leaving.isPresent() && act == 3) {
+            drain(leaving.get().name());
+          } else if (leaving.isPresent()) {
+            loseMachine(leaving.get(), /* isReplaced= */ act == 2);
+          }
+        }
         case 4 -> acceptOffer();
         case 5, 6 -> join(boxes(1));
         case 7 -> join(boxes(Math.min(room, azs.size())));
@@ -283,11 +289,7 @@ public final class FleetModel {
         .collect(Collectors.groupingBy(disk -> fleet.location(disk).node(), Collectors.counting()));
   }
 
-  private void loseMachine(boolean isReplaced) throws Exception {
-    var dead = dispensableMachine().orElse(null);
-    if (dead == null) {
-      return;
-    }
+  private void loseMachine(Machine dead, boolean isReplaced) throws Exception {
     story.add((isReplaced ? "replaces " : "loses and removes ") + dead.name());
     var codes = codes();
     fleet.publish(planned(FailedDisks.markFailed(fleet.map, fleet.disksOf(dead.name()))));
@@ -305,12 +307,10 @@ public final class FleetModel {
     }
   }
 
-  private void drain() throws Exception {
-    var leaving = dispensableMachine().map(Machine::name).orElse(null);
+  private void drain(String leaving) throws Exception {
     var stored = fleet.planning.stored();
-    if (leaving == null
-        || !(fleet.planner.drain(fleet.map, fleet.disksOf(leaving), stored, true)
-            instanceof Relocation.Result.Planned(var next))) {
+    if (!(fleet.planner.drain(fleet.map, fleet.disksOf(leaving), stored, true)
+        instanceof Relocation.Result.Planned(var next))) {
       return;
     }
     story.add("drains " + leaving);

@@ -225,9 +225,11 @@ final class ModelFleet {
         new Extent(new StripeId(1, 1), group.id(), group.scheme().k() * 1_040_000, 1 << 20);
     double part = bytes(group) / PARTS_PER_GROUP;
     for (int count = 0; count < PARTS_PER_GROUP && part > 0; count++) {
-      if (!(balancing.betterGroup(stripe).orElse(null) instanceof PlacementGroup to)) {
+      var better = balancing.betterGroup(stripe);
+      if (better.isEmpty()) {
         return;
       }
+      var to = better.get();
       balancing.move(stripe, to.id(), (long) part);
       positionBytes.merge(group.id(), -part, Double::sum);
       positionBytes.merge(to.id(), part, Double::sum);

@@ -61,7 +61,7 @@ public record Addition(
       preview = preview.withoutLostProtection();
     }
     var weights =
-        next.remainingDisks().stream()
+        planner.shape(next).usedDisks().stream()
             .collect(
                 Collectors.partitioningBy(
                     disk -> now.location(disk.disk()).isEmpty(),

@@ -40,10 +40,11 @@ public final class CodeEndpoints {
   private record Known(
       Optional<ChosenCodes> codes,
       List<DiskLocation> disks,
+      int drainingCount,
       boolean isBalancing,
       Optional<StorePlanner.Offer> offer) {}
 
-  private volatile Known last = new Known(Optional.empty(), List.of(), false, Optional.empty());
+  private volatile Known last = new Known(Optional.empty(), List.of(), 0, false, Optional.empty());
 
   public CodeEndpoints(CurrentClusterMap map, Planning planning) {
     this.map = map;
@@ -69,8 +70,9 @@ public final class CodeEndpoints {
     var disks = now.remainingDisks();
     if (!known.codes.equals(now.codes())
         || !known.disks.equals(disks)
+        || known.drainingCount != now.draining().size()
         || known.isBalancing != now.balancing()) {
-      known = new Known(now.codes(), disks, now.balancing(), search(now));
+      known = new Known(now.codes(), disks, now.draining().size(), now.balancing(), search(now));
       last = known;
     }
     return known.offer;
@@ -84,9 +86,12 @@ public final class CodeEndpoints {
     }
   }
 
-  /** Disks that have failed and drain will not return, so the codes need not wait for them. */
+  /**
+   * A single server follows its drains by itself, whereas a cluster may need the owner for that.
+   */
   private static boolean isChanging(ClusterMap now) {
-    return !now.failed().equals(now.draining());
+    return !now.draining().containsAll(now.failed())
+        || (now.domains().isSingleServer() && !now.draining().isEmpty());
   }
 
   private Response respond(Request request, boolean applies) throws IOException {

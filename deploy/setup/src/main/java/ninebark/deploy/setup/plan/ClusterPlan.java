@@ -217,9 +217,8 @@ public final class ClusterPlan {
     }
     return on
         + upload.scheme()
-        + (later.equals(upload) ? " " : ", after a day " + longTerm + ", ")
-        + survives
-        + among
+        + (later.equals(upload) ? "" : ", after a day " + longTerm + ",")
+        + (hasLocalDisks ? " " + survives + among : among + " " + survives)
         + compressed;
   }
 }

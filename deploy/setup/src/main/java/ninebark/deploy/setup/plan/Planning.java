@@ -54,17 +54,18 @@ public record Planning(
 
   /**
    * Returns the map that follows {@code before}, but not with codes that have no room for the
-   * stored data. The ledger is read only if disks or codes change, because it needs all partitions
-   * of the index.
+   * stored data. The ledger is read only while disks or codes change, because it needs all
+   * partitions of the index.
    */
   public ClusterMap plan(ClusterMap before, ClusterMap changed)
       throws IOException, ConfigException {
     var planner = planner();
+    boolean isDraining = kind != StorePlanner.Kind.SERVER && !changed.draining().isEmpty();
     var planned =
         planner.plan(
             before,
             changed,
-            StorePlanner.changesDisks(before, changed) ? stored() : GroupBytes.NONE);
+            StorePlanner.changesDisks(before, changed) || isDraining ? stored() : GroupBytes.NONE);
     if (planned.codes().map(ChosenCodes::byClass).equals(before.codes().map(ChosenCodes::byClass))
         || !planned.retiringDisks().isEmpty()) {
       return planned;
