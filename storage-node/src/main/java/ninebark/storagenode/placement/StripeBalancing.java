@@ -39,6 +39,12 @@ public final class StripeBalancing {
   /** In a cluster, the same holds for this share on each disk of the groups. */
   private static final double BALANCED_DIFFERENCE_PER_DISK = 0.25;
 
+  /** A cluster also leaves differences below this share of the disks' sizes to new data. */
+  private static final double NEGLIGIBLE_SHARE_OF_SIZE = 0.05;
+
+  /** In a cluster, groups must differ by so many times what the stripe itself adds to its disks. */
+  private static final int MIN_DIFFERENCE_IN_STRIPES = 4;
+
   /** A move must gain at least this share of the largest possible gain to be worth its traffic. */
   private static final double MIN_GAIN = 0.5;
 
@@ -81,6 +87,13 @@ public final class StripeBalancing {
         sum += disks.get(position).usage();
       }
       return sum;
+    }
+
+    /** Returns the part of that usage which shards of this size cause. */
+    double usageOf(long shardBytes, int[] positions) {
+      return IntStream.of(positions)
+          .mapToDouble(at -> (double) shardBytes / disks.get(at).weight)
+          .sum();
     }
 
     /** Returns the number of these positions that another group has in another AZ. */
@@ -187,8 +200,13 @@ public final class StripeBalancing {
     double difference = most - least;
     double average = bytes / weight;
     double balanced =
-        isCluster ? BALANCED_DIFFERENCE_PER_DISK : BALANCED_DIFFERENCE / own.group.scheme().n();
-    if (difference <= balanced * average * positions.length) {
+        isCluster
+            ? Math.max(
+                Math.max(BALANCED_DIFFERENCE_PER_DISK * average, NEGLIGIBLE_SHARE_OF_SIZE)
+                    * positions.length,
+                MIN_DIFFERENCE_IN_STRIPES * own.usageOf(extent.shardBytes(), positions))
+            : BALANCED_DIFFERENCE * average * positions.length / own.group.scheme().n();
+    if (difference <= balanced) {
       return Optional.empty();
     }
     double limit = least + TARGET_RANGE * difference;

@@ -10,7 +10,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.function.BiPredicate;
 import ninebark.erasure.Scheme;
+import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.ClusterMapDelta;
 import ninebark.storagenode.DiskId;
@@ -244,6 +246,22 @@ class RelocationTest {
             .isLessThan(share * 1.1);
       }
     }
+  }
+
+  @Test
+  void a_cluster_moves_no_stripe_that_is_itself_the_difference_or_lies_on_nearly_empty_disks() {
+    var cluster = map(4).withCodes(Optional.of(ChosenCodes.NONE));
+    var group = cluster.groups().getFirst().id();
+    BiPredicate<Integer, Integer> moves =
+        (count, shardBytes) -> {
+          var stripe = new Extent(new StripeId(1, 1), group, 6 * shardBytes, shardBytes);
+          var balancing = new StripeBalancing(cluster, _ -> true);
+          balancing.add(group, stripe.storedDataShardCount(), (long) count * shardBytes);
+          return balancing.betterGroup(stripe).isPresent();
+        };
+    assertThat(moves.test(5, 100)).as("half full disks").isTrue();
+    assertThat(moves.test(1, 500)).as("the same in one stripe").isFalse();
+    assertThat(moves.test(8, 5)).as("disks that are 4 % full").isFalse();
   }
 
   @Test

@@ -28,6 +28,12 @@ import ninebark.storagenode.shard.SimulatedNodeDisk;
 /** The machines of one cluster, and what survives their processes. */
 final class Site {
   private static final int AZ_COUNT = 3;
+
+  /**
+   * As small as the data of a disk, because a cluster moves no stripes between nearly empty disks.
+   */
+  private static final int DISK_WEIGHT = 1 << 20;
+
   static final int MAX_NODES = 12;
   static final int REPLICA_COUNT = 3;
 
@@ -182,7 +188,7 @@ final class Site {
   private NetworkDisks.Node addDisk(Network.Host host, String az) throws IOException {
     var location =
         new DiskLocation(
-                new DiskId(new UUID(2, random.nextLong())), host.name, host.name, az, 1 << 30)
+                new DiskId(new UUID(2, random.nextLong())), host.name, host.name, az, DISK_WEIGHT)
             .withIncarnation(new UUID(3, random.nextLong()));
     var device = new NetworkDisks.Device(random);
     var node =
