@@ -213,6 +213,9 @@ class PackedDisksTest {
     try (var store = start(config);
         var s3 = store.clientWithoutRetries()) {
       s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
+      // On a busy machine, the store would be full before much of it is packed.
+      objects.put(s3, 120, 300 << 10);
+      Await.await(TIMEOUT, () -> store.reencode("STANDARD").get("failedVersions").asInt() == 0);
       long first = fill(s3, random);
       for (int round = 1; round <= Soak.choose(1, 3); round++) {
         objects.delete(s3, _ -> random.nextBoolean());
