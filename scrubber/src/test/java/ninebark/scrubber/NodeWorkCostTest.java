@@ -35,6 +35,7 @@ import ninebark.scrubber.scrub.ScrubScheduler;
 import ninebark.scrubber.scrub.ScrubbedStore;
 import ninebark.scrubber.state.PendingDamage;
 import ninebark.scrubber.throttle.ClientLoad;
+import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskState;
@@ -286,6 +287,8 @@ class NodeWorkCostTest {
     // for a batch of hundreds.
     nodes.magnification = (int) (REAL_SHARD_BYTES / SHARD_BYTES);
     var cluster = nodes.cluster;
+    // By default, three AZs keep a spare shard, so the data of a node is rebuilt within its AZ.
+    cluster.map = cluster.map.withCodes(Optional.of(new ChosenCodes(Map.of(), true)));
     var failed =
         cluster.disks.keySet().stream()
             .filter(disk -> nodes.node(disk).equals("node-0"))
@@ -372,11 +375,15 @@ class NodeWorkCostTest {
     assertThat(rebuild.time).isLessThan(Duration.ofHours(hours));
   }
 
+  /**
+   * The links of the receiving nodes set the limit. In a larger AZ, more of the sources of each
+   * shard lie on other nodes, so twice the nodes do not halve the time.
+   */
   @Test
-  void a_failed_node_is_rebuilt_within_a_week_and_in_half_the_time_by_twice_the_nodes()
+  void a_failed_node_is_rebuilt_within_a_week_and_in_two_thirds_of_that_time_by_twice_the_nodes()
       throws Exception {
     var ofNine = rebuild(9, 12, 12).time;
     assertThat(ofNine).isLessThan(Duration.ofDays(7));
-    assertThat(rebuild(18, 12, 12).time).isLessThan(ofNine.multipliedBy(6).dividedBy(10));
+    assertThat(rebuild(18, 12, 12).time).isLessThan(ofNine.multipliedBy(2).dividedBy(3));
   }
 }
