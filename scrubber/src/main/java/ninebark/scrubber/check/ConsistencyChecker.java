@@ -468,10 +468,15 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
   }
 
   private void end() throws IOException {
-    var found = referencedStripes.lost(referencedStripes.withoutSnapshotFiles(suspects.kept()));
+    var verdict = referencedStripes.judge(referencedStripes.withoutSnapshotFiles(suspects.kept()));
+    var found = verdict.lost();
     long lostCount = found.isEmpty() ? 0 : found.size() + suspects.omittedCount();
     if (found.isEmpty() && suspects.omittedCount() > 0) {
       // The first suspects were deleted or have returned, which proves nothing about the others.
+      request();
+    }
+    if (verdict.undecidedCount() > 0) {
+      // Otherwise one failed request would hide a loss until the next regular pass.
       request();
     }
     suspects = new Suspects(pageCount);
@@ -489,7 +494,10 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
               .or(stripe::object)
               .orElse("its object is unknown"));
     }
-    var tally = new CheckTally().add(Count.LOST_STRIPES, lostCount);
+    var tally =
+        new CheckTally()
+            .add(Count.LOST_STRIPES, lostCount)
+            .add(Count.UNVERIFIED_STRIPES, verdict.undecidedCount());
     progress = progress.advance(new Position.AtEnd(), tally).end(clock.instant());
     isResultUnsaved = !shared.saveResult(progress);
     finished = Optional.of(progress);

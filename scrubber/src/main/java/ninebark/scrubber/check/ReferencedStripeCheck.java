@@ -61,7 +61,19 @@ record ReferencedStripeCheck(
     boolean areEnoughFor(Extent extent) {
       return expected.size() - missing.size() >= extent.storedDataShardCount();
     }
+
+    /** Returns true if the disks that have responded hold enough shards to read the stripe. */
+    boolean areKnownToBeEnoughFor(Extent extent) {
+      return expected.minus(missing).minus(unknown).size() >= extent.storedDataShardCount();
+    }
   }
+
+  /**
+   * The result of the second look at the suspects.
+   *
+   * @param undecidedCount the suspects that may still be lost, because a disk did not respond
+   */
+  record Verdict(List<LostStripe> lost, int undecidedCount) {}
 
   /**
    * Checks a stripe of the ledger.
@@ -183,11 +195,12 @@ record ReferencedStripeCheck(
     return suspects.stream().filter(each -> !deleted.contains(each.extent.stripe())).toList();
   }
 
-  /** Returns those that the index still references and that still have too few shards. */
-  List<LostStripe> lost(List<Suspect> suspects) throws IOException {
+  /** Finds the suspects that the index still references and that still have too few shards. */
+  Verdict judge(List<Suspect> suspects) throws IOException {
     var map = lookup.map().get();
     var lost = new ArrayList<LostStripe>();
     var checked = new HashSet<Extent>();
+    int undecidedCount = 0;
     for (var stripe : suspects) {
       if (!checked.add(stripe.extent) || !isReferenced(stripe.extent)) {
         continue;
@@ -202,9 +215,11 @@ record ReferencedStripeCheck(
                 stripe.reference,
                 owner.filter(found -> !found.isPack()),
                 Optional.empty()));
+      } else if (!shards.get().areKnownToBeEnoughFor(stripe.extent)) {
+        undecidedCount++;
       }
     }
-    return named(lost);
+    return new Verdict(named(lost), undecidedCount);
   }
 
   /**

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.AccountId;
@@ -19,6 +20,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
 import ninebark.metadata.Garbage;
+import ninebark.metadata.Index;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
@@ -27,6 +29,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.scrubber.FailingCalls;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.ReportedLosses;
@@ -34,8 +37,11 @@ import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.scrubber.scrub.ScrubControl;
 import ninebark.scrubber.state.CheckTally.Count;
 import ninebark.scrubber.state.StripeLoss;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.background.Activity;
@@ -76,6 +82,20 @@ final class SimulatedStore {
 
   /** Starts the checker as after a restart: it knows only what was saved. */
   void open() throws IOException {
+    open(index, cluster::disk);
+  }
+
+  /** Starts a checker whose calls may fail. If the start fails, the process starts again. */
+  void open(FailingCalls calls) throws IOException {
+    try {
+      open(calls.of(Index.class, index), calls.disksOf(cluster));
+    } catch (IOException _) {
+      open();
+    }
+  }
+
+  private void open(Index itsIndex, Function<DiskId, Optional<ShardDisk>> disks)
+      throws IOException {
     var config =
         new ScrubConfig(
             Duration.ofDays(7), Duration.ofDays(7), 1 << 20, Duration.ofHours(6), settle);
@@ -84,8 +104,8 @@ final class SimulatedStore {
             config,
             pageCount,
             () -> cluster.map,
-            cluster::disk,
-            index,
+            disks,
+            itsIndex,
             new ReportedLosses(losses::add, () -> false, losses),
             new ScrubControl(() -> now, () -> leads, Activity.constant()),
             () -> false,
@@ -99,6 +119,10 @@ final class SimulatedStore {
     leads = false;
     open();
     leads = willLead;
+  }
+
+  ClusterMap publishedMap() {
+    return index.query(new Query.ReadClusterMap()).orElseThrow();
   }
 
   void later(Duration time) {
