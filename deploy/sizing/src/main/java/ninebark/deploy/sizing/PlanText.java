@@ -72,6 +72,7 @@ public record PlanText(Plan plan) {
                     .formatted(store.nodeCount(), Amounts.count(store.azCount(), "AZ"))
                 : " in one server",
             ClusterPlan.description(plan.standard(), !store.isCluster())
+                .replace(", on ", ",\n              on ")
                 .replace(", survives", ",\n              survives"),
             bytes(plan.usable().dataBytes()),
             percent(Space.ADVISED_FILL),
