@@ -222,7 +222,8 @@ def codes(fleet):
     need(until(lambda: has_only_present_codes(fleet), PATIENCE_SECONDS, 5), "the re-encoding to end")
     settle(fleet, "the change of the codes")
     k, m = schemes(fleet.codes)[0]
-    work.check_written(stored * (k + m) / k)
+    reencoded = work.check_written(stored * (k + m) / k)["reencoding_bytes"]
+    check(reencoded >= 0.9 * stored, f"the metric on which the other steps rely shows {mb(reencoded)} as re-encoded")
     check_like_founded(fleet)
     check_promised_space(fleet, text)
     check("OTHER_CODES" not in findings(fleet.status()), "status offers no further codes")

@@ -181,7 +181,12 @@ final class StoreWorkers {
   EarlierCodes earlierCodes() {
     var evacuation =
         new GroupEvacuation(
-            core.index(), stripes, core.map(), transitions, StorageClasses.STANDARD);
+            core.index(),
+            stripes,
+            core.map(),
+            transitions,
+            StorageClasses.STANDARD,
+            reencodings::countBytes);
     var uploadTime =
         Collections.max(
             List.of(config.garbageCollection().grace(), config.rebalance().internal().emptyTime()));

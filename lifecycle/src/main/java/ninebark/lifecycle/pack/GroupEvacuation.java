@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import ninebark.lifecycle.rules.TransitionWorker;
@@ -48,19 +49,23 @@ public final class GroupEvacuation {
   private final TransitionWorker transitions;
   private final String storageClass;
   private final Packs.Throttle throttle;
+  private final LongConsumer onMoved;
 
   /** The end of the pause after the last walk. */
   private Deadline nextWalk = Deadline.after(Duration.ZERO);
 
   /**
    * @param storageClass the class whose long-term code the remaining data gets
+   * @param onMoved receives the bytes of each batch that has moved
    */
   public GroupEvacuation(
       Index index,
       Stripes stripes,
       Supplier<ClusterMap> map,
       TransitionWorker transitions,
-      String storageClass) {
+      String storageClass,
+      LongConsumer onMoved) {
+    this.onMoved = onMoved;
     this.index = index;
     this.stripes = stripes;
     this.map = map;
@@ -111,7 +116,7 @@ public final class GroupEvacuation {
       for (; !page.isEmpty(); page = stripesAfter(page.getLast())) {
         if (!encoding.equals(transitions.encoding())) {
           // These groups may be in use again, for example because a drain was cancelled.
-          packer.flush(isLeaving);
+          flush(packer, isLeaving);
           return true;
         }
         for (var found : Query.FindReferences.forAll(index, page)) {
@@ -120,12 +125,18 @@ public final class GroupEvacuation {
         }
         if (packer.sourceCount() >= Packer.MAX_SOURCES
             || packer.bytes() >= ReencodingBatch.MAX_BYTES) {
-          packer.flush(isLeaving);
+          flush(packer, isLeaving);
         }
       }
     }
-    packer.flush(isLeaving);
+    flush(packer, isLeaving);
     return hasFound;
+  }
+
+  private void flush(Packer packer, Predicate<Extent> isLeaving) throws IOException {
+    long bytes = packer.bytes();
+    packer.flush(isLeaving);
+    onMoved.accept(bytes);
   }
 
   /** Returns the next stripes of the same group. */

@@ -355,8 +355,13 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
         .orElseGet(() -> finished(run));
   }
 
+  /** Adds to the metric of re-encoded bytes, which includes those of a {@link GroupEvacuation}. */
+  public void countBytes(long bytes) {
+    rewrittenBytes.increment((double) bytes);
+  }
+
   private void count(Counts counts) {
-    rewrittenBytes.increment((double) counts.rewrittenBytes());
+    countBytes(counts.rewrittenBytes());
     failures.increment((double) counts.failed());
   }
 

@@ -181,8 +181,11 @@ class LedgerWorkTest {
           new SimpleMeterRegistry());
     }
 
+    long evacuatedBytes;
+
     GroupEvacuation evacuation() {
-      return new GroupEvacuation(index, stripes, stripes::map, transitions, "STANDARD");
+      return new GroupEvacuation(
+          index, stripes, stripes::map, transitions, "STANDARD", bytes -> evacuatedBytes += bytes);
     }
   }
 
@@ -198,6 +201,7 @@ class LedgerWorkTest {
       assertThat(store.evacuation().walk(leaving)).isTrue();
 
       whole.add(store.index.work().rows() - before);
+      assertThat(store.evacuatedBytes).isGreaterThanOrEqualTo(40L * Store.body("new-0").length);
       for (int i = 0; i < 40; i++) {
         var extent = store.extent("new-" + i);
         assertThat(extent.group()).isNotIn(leaving);
