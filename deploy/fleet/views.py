@@ -146,6 +146,7 @@ def look(fleet):
         named = sum(bool(re.search(rf"^{one.name}\b", text, re.M)) for one in fleet.members)
         check(named == count and text.count("\n") <= count + further_lines,
               f"'{line}' on {machine.name} names {named} of {count} machines in {len(text.splitlines())} lines")
+    check("or any one AZ" in other.command("status").stdout, "status says that any one AZ may fail")
     check(all(one.is_healthy("redundant") for one in fleet.gateways), "each gateway answers /health/redundant with 200")
     leader.command("alerts add hook https://127.0.8.250/hook")
     check(until(lambda: "hook" in other.command("alerts list").stdout, 10), "a receiver that is added at one gateway is known at another")

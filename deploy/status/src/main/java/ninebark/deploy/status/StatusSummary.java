@@ -33,9 +33,10 @@ public record StatusSummary(StatusView status) {
           + drives
           + " when the store is healthy";
     }
-    boolean survivesMachine =
+    boolean survivesAz =
         !status.hasLocalDisks() && status.azs().stream().allMatch(StatusEvaluation.Az::mayFail);
-    return drives + (survivesMachine ? " or any one machine" : "") + ", with " + standard.scheme();
+    var domain = status.nodes().size() > status.azs().size() ? "AZ" : "machine";
+    return drives + (survivesAz ? " or any one " + domain : "") + ", with " + standard.scheme();
   }
 
   public String usableSpace() {
