@@ -83,7 +83,7 @@ enum Suite {
     }
     if (this == SOAK
         && (found.mentions(".fixture.Soak;")
-            || found.mentions("Seeds.choose()")
+            || found.mentions("Seeds.choose(")
             || found.mentions("@Property"))) {
       return "!endurance";
     }

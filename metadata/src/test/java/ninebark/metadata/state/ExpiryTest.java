@@ -38,6 +38,7 @@ import ninebark.metadata.VersionListing;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.storagenode.fixture.Seeds;
 import org.junit.jupiter.api.Test;
 
 /** An expiration is executed only while its target is as the rule observed it. */
@@ -356,8 +357,7 @@ class ExpiryTest {
   @Test
   void pages_of_any_size_return_the_same_versions() {
     create(false);
-    long seed = Long.getLong("ninebark.seed", 20261121L);
-    System.out.println("replay with -Dninebark.seed=" + seed);
+    long seed = Seeds.choose(20261121L);
     var random = new Random(seed);
     var keys = List.of("a", "a\0", "a/", "ab", "b", "\uffee", "\ud83d\ude00");
     for (int i = 0; i < 300; i++) {

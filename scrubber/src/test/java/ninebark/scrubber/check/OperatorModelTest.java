@@ -50,6 +50,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.placement.ShardVerification;
@@ -77,7 +78,7 @@ class OperatorModelTest {
   @Test
   void no_acknowledged_stripe_is_lost_while_the_store_says_that_a_disk_may_be() throws Exception {
     var only = Optional.ofNullable(Long.getLong("ninebark.seed"));
-    long first = only.orElse(1L);
+    long first = Seeds.choose(1);
     int destroyed = 0;
     for (long seed = first; seed < first + (only.isPresent() ? 1 : HISTORIES); seed++) {
       // With as many disks as shards, each group uses all disks, and handoff disks are among them.

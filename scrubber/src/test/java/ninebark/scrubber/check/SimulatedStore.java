@@ -45,6 +45,7 @@ import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.background.Activity;
+import ninebark.storagenode.fixture.Seeds;
 
 /** The real index with disks in memory and a consistency checker. */
 final class SimulatedStore {
@@ -311,7 +312,7 @@ final class SimulatedStore {
   /** Runs histories one after the other; a failure says how to replay it. */
   static void eachSeed(int count, History history) throws IOException, InterruptedException {
     var only = Optional.ofNullable(Long.getLong("ninebark.seed"));
-    long first = only.orElse(1L);
+    long first = Seeds.choose(1);
     for (long seed = first; seed < first + (only.isPresent() ? 1 : count); seed++) {
       try {
         history.run(seed);

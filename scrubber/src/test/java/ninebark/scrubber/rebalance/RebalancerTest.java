@@ -29,6 +29,7 @@ import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.Relocation.Result;
 import ninebark.storagenode.task.TaskRunner;
@@ -251,8 +252,9 @@ class RebalancerTest {
 
   @Test
   void any_history_of_drains_cancels_outages_and_restarts_loses_nothing() throws Exception {
+    long firstSeed = Seeds.choose(815L);
     for (int history = 0; history < 20; history++) {
-      long seed = Long.getLong("ninebark.seed", 815L) + history;
+      long seed = firstSeed + history;
       var random = new Random(seed);
       stripes.clear();
       open(random);

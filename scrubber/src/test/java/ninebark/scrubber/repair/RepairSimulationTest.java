@@ -24,6 +24,7 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.background.ParallelTasks;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -256,7 +257,7 @@ class RepairSimulationTest {
   @Test
   void after_any_faults_within_the_redundancy_all_is_repaired_and_no_wrong_byte_is_written()
       throws Exception {
-    long first = Long.getLong("ninebark.seed", 20261121L);
+    long first = Seeds.choose(20261121L);
     for (long seed = first; seed < first + SEEDS; seed++) {
       try {
         run(seed);

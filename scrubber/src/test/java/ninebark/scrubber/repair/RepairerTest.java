@@ -22,6 +22,7 @@ import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.background.Activity;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,7 +36,7 @@ class RepairerTest {
   private static final long TIMEOUT_SECONDS = 30;
   private static final Instant NOW = Instant.parse("2026-12-17T12:00:00Z");
 
-  private final Random random = new Random(Long.getLong("ninebark.seed", 20261217L));
+  private final Random random = new Random(Seeds.choose(20261217L));
   private final MemoryCluster cluster = new MemoryCluster(SCHEME, 12, 6, random);
   private final List<StripeKey> begun = Collections.synchronizedList(new ArrayList<>());
   private final AtomicBoolean interruptsOnce = new AtomicBoolean();

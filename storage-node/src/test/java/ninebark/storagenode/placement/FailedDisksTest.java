@@ -22,6 +22,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.placement.Relocation.Result;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -156,8 +157,9 @@ class FailedDisksTest {
   @Test
   @Tag("gate")
   void any_history_of_failures_returns_and_moves_keeps_the_fault_tolerance() {
+    long firstSeed = Seeds.choose(77L);
     for (int history = 0; history < 6; history++) {
-      long seed = Long.getLong("ninebark.seed", 77L) + history;
+      long seed = firstSeed + history;
       var random = new Random(seed);
       var map = map(1 + random.nextInt(2), 3);
       Set<DiskId> offline = new HashSet<>();

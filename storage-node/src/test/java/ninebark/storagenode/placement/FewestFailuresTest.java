@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.placement.FewestFailures.Holders;
 import org.junit.jupiter.api.Test;
 
@@ -41,7 +42,7 @@ class FewestFailuresTest {
 
   @Test
   void the_result_equals_an_exhaustive_search() {
-    long seed = Long.getLong("ninebark.seed", 11);
+    long seed = Seeds.choose(11);
     for (int round = 0; round < 300; round++) {
       var random = new Random(seed + round);
       var stripes =

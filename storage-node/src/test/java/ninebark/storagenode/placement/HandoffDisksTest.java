@@ -17,6 +17,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.fixture.Seeds;
 import org.junit.jupiter.api.Test;
 
 class HandoffDisksTest {
@@ -167,8 +168,9 @@ class HandoffDisksTest {
 
   @Test
   void any_history_of_offline_disks_ends_with_all_shards_on_their_own_disks() {
+    long firstSeed = Seeds.choose(99L);
     for (int history = 0; history < 30; history++) {
-      long seed = Long.getLong("ninebark.seed", 99L) + history;
+      long seed = firstSeed + history;
       var random = new Random(seed);
       var map = map(1 + random.nextInt(3), 2 + random.nextInt(2));
       Set<DiskId> offline = new HashSet<>();

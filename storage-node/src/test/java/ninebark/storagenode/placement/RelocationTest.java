@@ -22,6 +22,7 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.placement.Relocation.Result;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -361,8 +362,9 @@ class RelocationTest {
 
   @Test
   void any_history_of_adding_draining_and_cancelling_keeps_the_fault_tolerance() {
+    long firstSeed = Seeds.choose(4711L);
     for (int history = 0; history < 15; history++) {
-      long seed = Long.getLong("ninebark.seed", 4711L) + history;
+      long seed = firstSeed + history;
       var random = new Random(seed);
       var map = map(3 + random.nextInt(2));
       int made = 100;

@@ -177,8 +177,7 @@ class CrashTest {
 
   @Test
   void acknowledged_shards_survive_a_crash_at_every_operation() throws IOException {
-    long seed = Long.getLong("ninebark.seed", 20_261_121L);
-    System.out.println("acknowledged_shards_survive_a_crash_at_every_operation seed " + seed);
+    long seed = Seeds.choose(20_261_121L);
     for (int crashAt = 1; crashAt <= 100; crashAt++) {
       run(seed, crashAt, crashAt % 2 == 0);
     }

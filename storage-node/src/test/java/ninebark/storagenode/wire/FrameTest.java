@@ -30,6 +30,7 @@ import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.WriteBatch;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.record.RecordCodec;
 import org.junit.jupiter.api.Test;
 
@@ -150,8 +151,7 @@ class FrameTest {
   void frames_are_read_however_the_network_splits_them() throws Exception {
     var all = new ByteArrayOutputStream();
     messages().forEach(message -> all.writeBytes(frame(message)));
-    long seed = Long.getLong("ninebark.seed", 20261121L);
-    System.out.println("replay with -Dninebark.seed=" + seed);
+    long seed = Seeds.choose(20261121L);
     var random = new SplittableRandom(seed);
     for (int round = 0; round < 50; round++) {
       var collector = new Collector();
@@ -214,8 +214,7 @@ class FrameTest {
 
   @Test
   void damaged_fields_are_refused_or_decoded_as_an_unknown_request() {
-    long seed = Long.getLong("ninebark.seed", 20261121L);
-    System.out.println("replay with -Dninebark.seed=" + seed);
+    long seed = Seeds.choose(20261121L);
     var random = new SplittableRandom(seed);
     for (var message : messages()) {
       for (int round = 0; round < 300; round++) {

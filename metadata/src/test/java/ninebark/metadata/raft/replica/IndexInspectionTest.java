@@ -23,6 +23,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.raft.IndexLimits;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterAll;
@@ -88,8 +89,7 @@ class IndexInspectionTest {
 
   @Test
   void one_bit_anywhere_in_a_table_body_file_manifest_or_log_segment_is_found() throws Exception {
-    long seed = Long.getLong("ninebark.seed", 20261121L);
-    System.out.println("replay with -Dninebark.seed=" + seed);
+    long seed = Seeds.choose(20261121L);
     var random = new SplittableRandom(seed);
     try (var index = open()) {
       var bucket = RaftIndexTest.bucket(index, "bucket");

@@ -33,6 +33,7 @@ import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.state.IndexStateMachine;
 import ninebark.metadata.state.QueryEvaluator;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -62,7 +63,7 @@ class SplitRecoveryTest {
 
   @TempDir Path folder;
 
-  private final long firstSeed = Long.getLong("ninebark.seed", 1);
+  private final long firstSeed = Seeds.choose(1);
   private final int seedCount = Integer.getInteger("ninebark.seeds", 3);
 
   private static final class End extends RuntimeException {

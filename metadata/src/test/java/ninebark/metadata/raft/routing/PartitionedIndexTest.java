@@ -73,6 +73,7 @@ import ninebark.metadata.state.RenamedObjects;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -90,7 +91,7 @@ class PartitionedIndexTest {
   private static final int STEPS = 400;
   private static final String CONSUMER = "consumer";
 
-  private final long firstSeed = Long.getLong("ninebark.seed", 1);
+  private final long firstSeed = Seeds.choose(1);
   private final int seedCount = Integer.getInteger("ninebark.seeds", Soak.choose(6, 12));
 
   /** The state machine and the rows of one partition. */

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.stream.Stream;
 import ninebark.deploy.simulation.SimulationProcess;
 import ninebark.storagenode.Deadline;
@@ -73,9 +74,12 @@ class ExplorerTest {
   void chosen_schedules_have_no_finding() throws IOException, InterruptedException {
     var seed = Optional.ofNullable(Long.getLong("ninebark.seed"));
     var minutes = Optional.ofNullable(Long.getLong("ninebark.minutes"));
+    // The last two digits of a seed choose its opening, so a run begins with a whole hundred.
+    long first = seed.orElseGet(() -> 100L * new Random().nextInt(10_000_000) + 1);
+    System.out.println("the first seed is " + first);
     explore(
-        seed.orElse(1L),
-        minutes.isPresent() ? UNLIMITED : seed.orElse(SOAK_SEEDS),
+        first,
+        minutes.isPresent() ? UNLIMITED : seed.orElse(first + SOAK_SEEDS - 1),
         minutes.map(count -> 60 * count).orElse(UNLIMITED));
   }
 
