@@ -61,6 +61,10 @@
     <lincheck.version>3.7</lincheck.version>
     <!-- Finds calls that block an event loop; runs on JDK 25. -->
     <blockhound.version>1.0.18.RELEASE</blockhound.version>
+    <!-- Coverage and mutation testing, which .ci/coverage and .ci/mutation fetch. Both read the class files of JDK 25. -->
+    <jacoco.version>0.8.16</jacoco.version>
+    <pitest.version>1.30.2</pitest.version>
+    <pitest.junit.version>1.2.3</pitest.junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awssdk.version>2.56.0</awssdk.version>
     <awscrt.version>0.48.4</awscrt.version>
@@ -747,6 +751,22 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Only for the class path with which .ci/mutation starts PIT. -->
+      <id>mutation</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.pitest</groupId>
+          <artifactId>pitest-command-line</artifactId>
+          <version>${pitest.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.pitest</groupId>
+          <artifactId>pitest-junit5-plugin</artifactId>
+          <version>${pitest.junit.version}</version>
+        </dependency>
+      </dependencies>
     </profile>
     <profile>
       <!-- A test that -Dtest names runs whatever its tags are. -->
