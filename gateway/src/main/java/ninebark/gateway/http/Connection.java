@@ -15,6 +15,7 @@ import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -296,15 +297,19 @@ final class Connection extends ChannelInboundHandlerAdapter {
     };
   }
 
-  /** Changes the connection on its event loop. */
+  /** Changes the connection on its event loop, unless that has ended and closed the connection. */
   private void execute(Runnable change) {
-    channel
-        .eventLoop()
-        .execute(
-            () -> {
-              change.run();
-              updateReading();
-            });
+    try {
+      channel
+          .eventLoop()
+          .execute(
+              () -> {
+                change.run();
+                updateReading();
+              });
+    } catch (RejectedExecutionException stopped) {
+      LOG.debug("a request has outlasted the time that a closing server gives it", stopped);
+    }
   }
 
   /** Lets the event loop decide again whether to read the socket. */

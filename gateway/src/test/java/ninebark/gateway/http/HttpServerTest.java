@@ -2,6 +2,7 @@ package ninebark.gateway.http;
 
 import static ninebark.storagenode.fixture.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayOutputStream;
@@ -228,6 +229,18 @@ class HttpServerTest {
     server.close(Duration.ofMillis(100));
     assertThat(busy.getInputStream().read()).isEqualTo(-1);
     mayFinish.countDown();
+  }
+
+  @Test
+  void a_request_that_outlasts_its_server_ends_without_an_exception() throws Exception {
+    var running = new CompletableFuture<Exchange>();
+    var server = start(config(10, LONG, LONG), running::complete);
+    request(connect());
+    var exchange = running.get(30, TimeUnit.SECONDS);
+    server.close(Duration.ZERO);
+
+    assertThatNoException().isThrownBy(() -> exchange.respond(ok(), new byte[0]));
+    assertThatNoException().isThrownBy(exchange::abort);
   }
 
   @Test
