@@ -577,7 +577,7 @@ final class RecoverCommand extends CommandGroup {
           resources.add(
               membership.isPresent()
                   ? DataFolder.openForRecovery(config.data(), membership.get().cluster())
-                  : DataFolder.open(config.data()));
+                  : DiskFolders.open(config));
       var memory = resources.add(new RocksMemory(AvailableMemory.metadataCacheBytes(config)));
       if (IndexRecovery.hasData(data.index(), replicaMode, memory, IndexLimits.DEFAULT)) {
         throw new IOException(
@@ -634,8 +634,11 @@ final class RecoverCommand extends CommandGroup {
     return data.rootKey(config, environment).require(() -> {});
   }
 
+  /** The data folder of a single server may have moved to any of its listed disks. */
   private static void requireDataFolder(NinebarkConfig config) throws IOException {
-    if (Files.notExists(config.data().resolve("FORMAT"))) {
+    boolean mayHaveMoved =
+        config.disks().stream().anyMatch(DiskFolders::isDisk) && !DiskFolders.hasMembership(config);
+    if (!mayHaveMoved && Files.notExists(config.data().resolve("FORMAT"))) {
       throw new IOException(
           config.data() + ": found no file FORMAT, expected the data folder of a Ninebark server");
     }
