@@ -9,7 +9,7 @@ import ninebark.gateway.services.admin.AdminJson;
 import tools.jackson.databind.JsonNode;
 
 /** The document behind {@code ninebark status}, which is all that the owner knows of the store. */
-record Status(JsonNode json) {
+public record Status(JsonNode json) {
 
   List<Finding> findings() {
     return json.required("findings")
@@ -18,7 +18,7 @@ record Status(JsonNode json) {
         .toList();
   }
 
-  List<Finding> warnings() {
+  public List<Finding> warnings() {
     return findings().stream().filter(one -> one.level() != Finding.Level.OK).toList();
   }
 
@@ -49,7 +49,7 @@ record Status(JsonNode json) {
     return standard().requiredAt("/tolerance/usualRedundancy").asInt();
   }
 
-  int drivesThatMayFail() {
+  public int drivesThatMayFail() {
     return standard().requiredAt("/tolerance/remainingRedundancy").asInt();
   }
 
@@ -80,7 +80,7 @@ record Status(JsonNode json) {
    * Returns true if a note says that the start needs a command after the loss of so many drives,
    * among them that of the data folder.
    */
-  boolean announcesRecoveryAfter(int driveCount) {
+  public boolean announcesRecoveryAfter(int driveCount) {
     return IntStream.rangeClosed(1, driveCount)
         .anyMatch(count -> says("after the failure of " + count + " drive"));
   }
@@ -95,6 +95,16 @@ record Status(JsonNode json) {
 
   boolean isMovingData() {
     return json.requiredAt("/work/movingGroups").asInt() > 0;
+  }
+
+  public boolean isRepairing() {
+    return isMovingData() || !json.requiredAt("/work/repairsByRemainingRedundancy").isEmpty();
+  }
+
+  /** Returns true if all is well, and a disk in this folder counts as working. */
+  public boolean usesWithoutWarning(Path folder) {
+    return warnings().isEmpty()
+        && disks().stream().anyMatch(disk -> !disk.isOffline && disk.folder.startsWith(folder));
   }
 
   long usableBytes() {

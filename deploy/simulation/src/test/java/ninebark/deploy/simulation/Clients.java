@@ -51,6 +51,11 @@ final class Clients {
   /** More than the index stores inline. */
   private static final int STRIPED_BYTES = 20_000;
 
+  /** The largest of the objects that fill small disks, and the beginning of their keys. */
+  static final int BULK_BYTES = 400_000;
+
+  private static final String BULK_PREFIX = "bulk-";
+
   /** Objects that never change, from which others are copied. */
   private static final int SOURCES = 4;
 
@@ -126,6 +131,7 @@ final class Clients {
   private final ExpiringObjects expiring;
   private final LimitedBucket limited;
   private final Map<Long, Writes> writes = new TreeMap<>();
+  private Optional<Headers> otherClass = Optional.empty();
   private long lastValue;
   private long lastMoment;
   private int acknowledged;
@@ -413,14 +419,31 @@ final class Clients {
 
   /** Returns how the replica differs from its bucket; empty if it is equal. */
   Optional<String> replicaProblem() throws IOException {
+    return replicaProblem(replica);
+  }
+
+  Optional<String> replicaProblem(Place target) throws IOException {
     var source = VersionKeeper.list(new Session(original), original.bucket, "");
-    var copies = VersionKeeper.list(new Session(replica), replica.bucket, "");
+    var copies = VersionKeeper.list(new Session(target), target.bucket, "");
     var missing = new TreeMap<>(source);
     copies.forEach(missing::remove);
     copies.keySet().removeAll(source.keySet());
     return missing.isEmpty() && copies.isEmpty()
         ? Optional.empty()
         : Optional.of("the replica lacks " + missing + " and has too many: " + copies);
+  }
+
+  /** Reads each version that must exist, from its bucket or from a copy of that. */
+  void readVersions(Place place) throws IOException {
+    var session = new Session(place);
+    for (var keeper : keepers) {
+      keeper.readAll(session);
+    }
+  }
+
+  /** Gives half of the plain uploads this storage class from now on. */
+  void alsoUse(String storageClass) {
+    otherClass = Optional.of(Headers.builder().add("x-amz-storage-class", storageClass).build());
   }
 
   /** Keeps sending requests until {@link #stop}. */
@@ -453,6 +476,47 @@ final class Clients {
       }
     }
     running--;
+  }
+
+  /** Keeps overwriting some larger objects until {@link #stop}, which leaves much garbage. */
+  void overwriteBulk(int keyCount, Duration maxPause) throws InterruptedException {
+    running++;
+    var random = scheduler.random();
+    var session = new Session();
+    while (!isStopped) {
+      Thread.sleep(Duration.ofNanos(random.nextLong(maxPause.toNanos())));
+      var key = BULK_PREFIX + random.nextInt(keyCount);
+      try {
+        put(session, key, newBody(STRIPED_BYTES + random.nextInt(BULK_BYTES)));
+      } catch (IOException unavailable) {
+        failed++;
+        Thread.sleep(Duration.ofSeconds(2));
+      }
+    }
+    running--;
+  }
+
+  /** Deletes some of those objects, as the owner of a full store would. */
+  void deleteBulk() throws IOException {
+    var session = new Session();
+    for (var key : histories.keySet()) {
+      if (key.startsWith(BULK_PREFIX) && scheduler.random().nextBoolean()) {
+        delete(session, key);
+      }
+    }
+  }
+
+  private void put(Session session, String key, byte[] body) throws IOException {
+    var history = histories.computeIfAbsent(key, _ -> new KeyHistory());
+    var headers = otherClass.filter(_ -> scheduler.random().nextBoolean()).orElse(Headers.EMPTY);
+    change(history, new Step.Write(lastValue), () -> session.send("PUT", key, headers, body));
+  }
+
+  private void delete(Session session, String key) throws IOException {
+    change(
+        histories.get(key),
+        new Step.Delete(),
+        () -> session.send("DELETE", key, Headers.EMPTY, new byte[0]));
   }
 
   /** Makes all sessions connect again, because their gateways were restarted on purpose. */
@@ -501,13 +565,7 @@ final class Clients {
     var key = key(random);
     var history = histories.get(key);
     switch (operation) {
-      case PUT -> {
-        var body = newBody();
-        change(
-            history,
-            new Step.Write(lastValue),
-            () -> session.send("PUT", key, Headers.EMPTY, body));
-      }
+      case PUT -> put(session, key, newBody());
       case PUT_IF_ABSENT -> putIf(session, key, "if-none-match", "*", KeyHistory.ABSENT);
       case PUT_IF_UNCHANGED -> {
         var head = session.send("HEAD", key, Headers.EMPTY, new byte[0]);
@@ -516,11 +574,7 @@ final class Clients {
           putIf(session, key, "if-match", tag, value(tag));
         }
       }
-      case DELETE ->
-          change(
-              history,
-              new Step.Delete(),
-              () -> session.send("DELETE", key, Headers.EMPTY, new byte[0]));
+      case DELETE -> delete(session, key);
       case DELETE_SEVERAL -> deleteSeveral(session, new TreeSet<>(List.of(key, key(random))));
       case UPLOAD -> upload(session, key, random);
       case COPY -> {

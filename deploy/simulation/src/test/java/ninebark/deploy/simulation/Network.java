@@ -3,6 +3,7 @@ package ninebark.deploy.simulation;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,6 +43,9 @@ final class Network {
 
     final List<SimulatedSockets.End> sockets = new ArrayList<>();
 
+    /** True if the programs of this host reach each other by the loopback address. */
+    boolean hasLoopback;
+
     private Host(Scheduler scheduler, String name, InetAddress address) {
       this.scheduler = scheduler;
       this.name = name;
@@ -52,6 +56,10 @@ final class Network {
 
     SimulatedProcess process() {
       return process;
+    }
+
+    boolean isOwnLoopback(InetSocketAddress socket) {
+      return hasLoopback && !socket.isUnresolved() && socket.getAddress().isLoopbackAddress();
     }
 
     boolean isUp() {

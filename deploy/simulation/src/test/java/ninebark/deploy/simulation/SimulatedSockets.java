@@ -274,8 +274,10 @@ public final class SimulatedSockets extends SelectorProvider {
       if (address.isPresent()) {
         throw new AlreadyBoundException();
       }
+      var wanted = (InetSocketAddress) local;
+      boolean isLoopback = host.isOwnLoopback(wanted);
       address =
-          Optional.of(new InetSocketAddress(host.address, ((InetSocketAddress) local).getPort()));
+          Optional.of(isLoopback ? wanted : new InetSocketAddress(host.address, wanted.getPort()));
       host.listeners.put(address.get().getPort(), this);
       return this;
     }
@@ -437,7 +439,7 @@ public final class SimulatedSockets extends SelectorProvider {
       var target = (InetSocketAddress) to;
       var server =
           network
-              .host(target.getAddress())
+              .host(host.isOwnLoopback(target) ? host.address : target.getAddress())
               .orElseThrow(() -> new NoRouteToHostException(to.toString()));
       isConnectionPending = true;
       remote = Optional.of(target);

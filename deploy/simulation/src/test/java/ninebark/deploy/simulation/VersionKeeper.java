@@ -203,6 +203,14 @@ final class VersionKeeper {
     }
   }
 
+  /** Reads all versions that must exist, through a session with any site. */
+  void readAll(Clients.Session site) throws IOException {
+    for (var id : with(Fate.KEPT)) {
+      var response = site.send("GET", path, "versionId=" + id, Headers.EMPTY, new byte[0]);
+      clients.checkBody(path, response, versions.get(id).value, 0);
+    }
+  }
+
   private void checkListed(String id, long value) {
     var version = versions.get(id);
     if (version == null ? !perhaps.contains(value) : version.value != value) {
