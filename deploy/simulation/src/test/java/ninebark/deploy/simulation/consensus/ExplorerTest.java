@@ -8,12 +8,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Random;
 import java.util.stream.Stream;
 import ninebark.deploy.simulation.SimulationProcess;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.PlantedBugs;
+import ninebark.storagenode.fixture.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,12 +74,10 @@ class ExplorerTest {
   void chosen_schedules_have_no_finding() throws IOException, InterruptedException {
     var seed = Optional.ofNullable(Long.getLong("ninebark.seed"));
     var minutes = Optional.ofNullable(Long.getLong("ninebark.minutes"));
-    // The last two digits of a seed choose its opening, so a run begins with a whole hundred.
-    long first = seed.orElseGet(() -> 100L * new Random().nextInt(10_000_000) + 1);
-    System.out.println("the first seed is " + first);
+    long first = Seeds.choose(1);
     explore(
         first,
-        minutes.isPresent() ? UNLIMITED : seed.orElse(first + SOAK_SEEDS - 1),
+        minutes.isPresent() ? first + UNLIMITED : seed.orElse(first + SOAK_SEEDS - 1),
         minutes.map(count -> 60 * count).orElse(UNLIMITED));
   }
 
