@@ -310,6 +310,10 @@ final class ModelFleet {
   void fillTo(double share) {
     double wanted = share * (double) shape().usableBytes();
     double stored = storedBytes();
+    if (wanted == 0) {
+      // The disks are too few for the code, and its data must remain until it gets another.
+      return;
+    }
     if (wanted < stored) {
       positionBytes.replaceAll((_, bytes) -> bytes * wanted / stored);
     } else {

@@ -133,7 +133,8 @@ public record ChangePreview(
   }
 
   public String text() {
-    return before.map(side -> side.text("Before:")).orElse("")
+    var tooFew = after.isPresent() ? "Before: the disks are too few for the present codes.%n" : "";
+    return before.map(side -> side.text("Before:")).orElse(tooFew.formatted())
         + after.map(side -> side.text("After:")).orElse("")
         + lostProtection.map("WARNING: %s.%n"::formatted).orElse("")
         + (reencodedBytes > 0
