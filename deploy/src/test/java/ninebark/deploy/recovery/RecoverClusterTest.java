@@ -138,7 +138,8 @@ class RecoverClusterTest {
     try (var s3 = machines.client(GATEWAY)) {
       s3.createBucket(r -> r.bucket("kept"));
       put(s3, 0, 2);
-      machines.join("node-5", machines.invite(GATEWAY, "--roles=storage"));
+      // A fifth drive gives this nearly empty store safer codes, which hold less.
+      machines.join("node-5", machines.invite(GATEWAY, "--roles=storage", "--accept-less-space"));
       Await.await(TIMEOUT, () -> machines.membership("node-5").newDisks().isEmpty());
       put(s3, 2, 4);
       // Each partition has its own snapshots; the recovery merges them.
