@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Methods of the product that run only after a fault or in an unusual life. The simulation of
+ * Methods of the product that run only after a fault or in an unusual scenario. The simulation of
  * servers counts their calls, as FoundationDB does with its code probes, because a run without
  * findings says nothing about the code that it has not reached. {@link ServerAgent} inserts the
  * counters.

@@ -42,7 +42,7 @@ final class ServerFaults {
   /** The time after which {@code status} must know of a missing drive. */
   private static final Duration DETECTION_TIME = Duration.ofSeconds(15);
 
-  /** The faults of this life. As in swarm testing, each life leaves some kinds out. */
+  /** The faults of this scenario. As in swarm testing, each scenario leaves some kinds out. */
   final List<Kind> kinds;
 
   private final Random random;

@@ -60,7 +60,7 @@ final class ServerOwner {
     rootKey = server.machine.folder.resolveSibling("root.key");
   }
 
-  /** Writes a step of the life into the log. */
+  /** Writes a step of the scenario into the log. */
   static void note(String text, Object... values) {
     LOG.warn("=== {}", text.formatted(values));
   }

@@ -19,7 +19,7 @@ import ninebark.storagenode.file.DeviceClass;
  * The hardware and the configuration of a simulated server.
  *
  * <p>As with the knobs of FoundationDB, a seed gives some settings unusual values, so that a short
- * life reaches the code for sealed containers, expired time-outs and drives that are given up.
+ * scenario reaches the code for sealed containers, expired time-outs and drives that are given up.
  *
  * @param driveCount the drives with disks; without any, the disks are folders of the data folder
  * @param isDataOnDrive true if the data folder is on the first of them, and not on the system's

@@ -15,11 +15,11 @@ import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
 import ninebark.storagenode.stripe.StripeStore;
 
-/** The program that runs the lives of single servers, in a process with {@link ServerAgent}. */
+/** The program that simulates single servers, in a process with {@link ServerAgent}. */
 final class ServerSimulation {
   static final String REPLAY = "./ninebark test 'ServerSimulationTest#chosen*' -Dninebark.seed=";
 
-  /** A life takes seconds, so after this real time the thread of the scheduler is stuck. */
+  /** A scenario takes seconds, so after this real time the thread of the scheduler is stuck. */
   private static final Duration HANG_TIME = Duration.ofMinutes(20);
 
   private final Map<RareBranch, Integer> livesByBranch = new EnumMap<>(RareBranch.class);
@@ -31,8 +31,8 @@ final class ServerSimulation {
   }
 
   /**
-   * Usage: {@code SECONDS MAX_FINDINGS SEED...}. No life begins after that real time or that number
-   * of broken guarantees. Exits with 1 if a guarantee was broken.
+   * Usage: {@code SECONDS MAX_FINDINGS SEED...}. No scenario begins after that real time or that
+   * number of broken guarantees. Exits with 1 if a guarantee was broken.
    */
   public static void main(String[] arguments) {
     try {
@@ -53,7 +53,7 @@ final class ServerSimulation {
         }
       }
       System.out.printf(
-          "%d servers, %d s of CPU time, %d broken guarantees; lives that reached each branch: %s%n",
+          "%d servers, %d s of CPU time, %d broken guarantees; scenarios that reached each branch: %s%n",
           all.lifeCount, cpuTime().toSeconds(), all.brokenCount, all.livesByBranch);
       Runtime.getRuntime().halt(all.brokenCount == 0 ? 0 : 1);
     } catch (Throwable failure) {
@@ -90,21 +90,21 @@ final class ServerSimulation {
       System.out.printf("seed %d hangs. Replay: %s%d%n", seed, REPLAY, seed);
       Runtime.getRuntime().halt(2);
     } catch (InterruptedException _) {
-      // The life has ended.
+      // The scenario has ended.
     }
   }
 
   private void simulate(long seed, Path folder)
       throws IOException, ConfigException, ReflectiveOperationException {
     var before = cpuTime();
-    var life = new ServerLife(seed, folder);
-    var violation = life.run();
+    var scenario = new ServerScenario(seed, folder);
+    var violation = scenario.run();
     var reached = RareBranch.takeCounts();
     lifeCount++;
     reached.keySet().forEach(branch -> livesByBranch.merge(branch, 1, Integer::sum));
     System.out.printf(
         "seed %d: %s, %d ms of CPU time, history %x, reached %s%n",
-        seed, life, cpuTime().minus(before).toMillis(), life.hash(), reached);
+        seed, scenario, cpuTime().minus(before).toMillis(), scenario.hash(), reached);
     if (violation.isPresent()) {
       brokenCount++;
       violation.get().printStackTrace(System.out);

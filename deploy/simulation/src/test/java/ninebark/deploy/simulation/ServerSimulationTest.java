@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Simulates the lives of single servers with random settings, clients and faults.
+ * Simulates single servers with random settings, clients and faults.
  * deploy/docs/development/TEST-HARNESSES.md says how to run many of them, and how to replay a seed.
  */
 class ServerSimulationTest {
@@ -41,7 +41,7 @@ class ServerSimulationTest {
           RareBranch.RESTART_AFTER_FAILED_INDEX,
           RareBranch.RESTART_AFTER_SHORTAGE);
 
-  /** A JVM keeps the threads and buffers of killed processes, so it gets only so many lives. */
+  /** A JVM keeps the threads and buffers of killed processes, so it gets only so many scenarios. */
   private static final int SEEDS_PER_PROCESS = 40;
 
   private static final Duration UNLIMITED = Duration.ofDays(100);

@@ -8,9 +8,9 @@
  * PlantedBug} proves that the checks notice bugs.
  *
  * <p>Whole single servers run on the same scheduler, with Ratis, RocksDB and real files. {@link
- * ServerLife} gives such a server the same clients, and {@link ServerFaults} on the drives of its
- * {@link SimulatedMachine}. {@link IdleDay} leaves servers alone, to find work that an idle store
- * should not do. The package {@code consensus} explores the real Ratis.
+ * ServerScenario} gives such a server the same clients, and {@link ServerFaults} on the drives of
+ * its {@link SimulatedMachine}. {@link IdleDay} leaves servers alone, to find work that an idle
+ * store should not do. The package {@code consensus} explores the real Ratis.
  *
  * <p>Start at {@link SimulationTest} or {@link ServerSimulationTest}.
  * deploy/docs/development/TEST-HARNESSES.md says what is replaced, and how to replay a seed.

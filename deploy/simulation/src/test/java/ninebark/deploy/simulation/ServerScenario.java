@@ -19,13 +19,13 @@ import ninebark.metadata.Query;
 import ninebark.storagenode.failure.ConfigException;
 
 /**
- * The life of one single server, which a seed decides: its settings, its clients and its faults.
+ * One simulated single server, of which a seed decides the settings, the clients and the faults.
  *
- * <p>The life consists of rounds. In each, clients work amid {@link ServerFaults}. Then the server
- * must become OK, finish a scrub, and serve every acknowledged write, also without the drives that
- * may fail according to its status.
+ * <p>The scenario consists of rounds. In each, clients work amid {@link ServerFaults}. Then the
+ * server must become OK, finish a scrub, and serve every acknowledged write, also without the
+ * drives that may fail according to its status.
  */
-final class ServerLife {
+final class ServerScenario {
   private static final int CLIENT_COUNT = 3;
   private static final Duration CLIENT_PAUSE = Duration.ofSeconds(2);
   private static final int ROUNDS = 2;
@@ -44,7 +44,7 @@ final class ServerLife {
   private final List<SimulatedServer> servers = new ArrayList<>();
   private boolean hasEnded;
 
-  ServerLife(long seed, Path folder)
+  ServerScenario(long seed, Path folder)
       throws IOException, ConfigException, ReflectiveOperationException {
     // The first numbers of neighbouring seeds are similar.
     var random = new Random(new SplittableRandom(seed).nextLong());
@@ -68,14 +68,14 @@ final class ServerLife {
     faults = new ServerFaults(random, server, copies.map(ServerCopies::remote), owner);
   }
 
-  /** Lets the life pass, and returns the guarantee that was broken, if any. */
+  /** Runs the scenario, and returns the guarantee that was broken, if any. */
   Optional<Throwable> run() throws IOException {
     users.boot();
     users.run("owner", this::live);
     while (!hasEnded && scheduler.failure().isEmpty()) {
       scheduler.run(Duration.ofSeconds(1));
       if (scheduler.elapsed().compareTo(LONGEST_LIFE) > 0) {
-        scheduler.fail(new Violation("the life does not end:" + users.waitingThreads()));
+        scheduler.fail(new Violation("the scenario does not end:" + users.waitingThreads()));
       }
     }
     users.kill();
