@@ -71,9 +71,9 @@ public record PlanText(Plan plan) {
                 ? " in %d nodes and %s"
                     .formatted(store.nodeCount(), Amounts.count(store.azCount(), "AZ"))
                 : " in one server",
-            ClusterPlan.description(plan.standard(), !store.isCluster())
-                .replace(", on ", ",\n              on ")
-                .replace(", survives", ",\n              survives"),
+            String.join(
+                "\n              ",
+                ClusterPlan.descriptionLines(plan.standard(), !store.isCluster())),
             bytes(plan.usable().dataBytes()),
             percent(Space.ADVISED_FILL),
             plan.usable().deletedShare() > 0

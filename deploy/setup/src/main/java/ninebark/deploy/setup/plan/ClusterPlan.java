@@ -185,8 +185,13 @@ public final class ClusterPlan {
 
   /** Returns a sentence on the codes of STANDARD and on what both of them survive. */
   public static String description(Standard standard, boolean hasLocalDisks) {
+    return String.join(" ", descriptionLines(standard, hasLocalDisks));
+  }
+
+  /** Returns the same sentence as lines. It has a second line if it names two codes. */
+  public static List<String> descriptionLines(Standard standard, boolean hasLocalDisks) {
     var survived = standard.tolerance();
-    return description(
+    return descriptionLines(
         standard,
         hasLocalDisks ? survived.descriptionOfDrives() : survived.description(),
         hasLocalDisks);
@@ -194,31 +199,32 @@ public final class ClusterPlan {
 
   /** Returns the same for a cluster, with other words on what it survives. */
   public static String description(Standard standard, String survives) {
-    return description(standard, survives, /* hasLocalDisks= */ false);
+    return String.join(" ", descriptionLines(standard, survives, /* hasLocalDisks= */ false));
   }
 
-  private static String description(Standard standard, String survives, boolean hasLocalDisks) {
+  private static List<String> descriptionLines(
+      Standard standard, String survives, boolean hasLocalDisks) {
     var longTerm = standard.classes.longTermKinds().get(StorageClasses.STANDARD).scheme();
     var map = standard.map;
     var upload = standard.classes.kind(StorageClasses.STANDARD);
     var later = new StripeKind(longTerm, upload.deviceClass(), upload.compression());
     int driveCount =
         map.domains().with(DeviceClasses.disksOf(map, upload.deviceClass())).drives().size();
-    var among = hasLocalDisks ? " of " + driveCount : " on " + driveCount + " drives";
+    var among = hasLocalDisks ? "of " + driveCount : "on " + driveCount + " drives";
     var on = upload.deviceClass().map(label -> "On " + label + ": ").orElse("");
     var compressed = upload.compression().isPresent() ? "; data is compressed." : ".";
     if (map.activeDomains().drives().size() == 1) {
-      return on
-          + Stream.of(upload.scheme(), longTerm)
-              .distinct()
-              .map(scheme -> scheme + " survives " + Amounts.count(scheme.m(), "damaged shard"))
-              .collect(Collectors.joining("; after a day "))
-          + compressed;
+      return List.of(
+          on
+              + Stream.of(upload.scheme(), longTerm)
+                  .distinct()
+                  .map(scheme -> scheme + " survives " + Amounts.count(scheme.m(), "damaged shard"))
+                  .collect(Collectors.joining("; after a day "))
+              + compressed);
     }
-    return on
-        + upload.scheme()
-        + (later.equals(upload) ? "" : ", after a day " + longTerm + ",")
-        + (hasLocalDisks ? " " + survives + among : among + " " + survives)
-        + compressed;
+    var protection = (hasLocalDisks ? survives + " " + among : among + " " + survives) + compressed;
+    return later.equals(upload)
+        ? List.of(on + upload.scheme() + " " + protection)
+        : List.of(on + upload.scheme() + ", after a day " + longTerm + ",", protection);
   }
 }
