@@ -634,11 +634,16 @@ final class RecoverCommand extends CommandGroup {
     return data.rootKey(config, environment).require(() -> {});
   }
 
-  /** The data folder of a single server may have moved to any of its listed disks. */
+  /**
+   * Refuses a folder in which a recovery would found a new store. The disks of a single server are
+   * enough, because its data folder is found on any of them, or made again from them.
+   */
   private static void requireDataFolder(NinebarkConfig config) throws IOException {
-    boolean mayHaveMoved =
-        config.disks().stream().anyMatch(DiskFolders::isDisk) && !DiskFolders.hasMembership(config);
-    if (!mayHaveMoved && Files.notExists(config.data().resolve("FORMAT"))) {
+    boolean hasStore =
+        DiskFolders.hasMembership(config)
+            ? DataFolder.exists(config.data())
+            : !DiskFolders.present(config).isEmpty();
+    if (!hasStore) {
       throw new IOException(
           config.data() + ": found no file FORMAT, expected the data folder of a Ninebark server");
     }

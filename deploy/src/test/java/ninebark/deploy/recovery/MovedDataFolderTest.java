@@ -12,8 +12,9 @@ import ninebark.deploy.fixture.TestStore;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.storagenode.file.Folders;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 
 /** A server keeps its data folder on another disk after the configured one was missing. */
@@ -23,8 +24,10 @@ class MovedDataFolderTest {
 
   @TempDir Path folder;
 
-  @Test
-  void a_recovery_from_a_snapshot_finds_the_data_folder_on_another_disk() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_recovery_from_a_snapshot_works_if_the_data_folder_has_moved_or_is_lost(boolean isLost)
+      throws Exception {
     var disks = new ArrayList<Path>();
     for (int number = 1; number <= 4; number++) {
       disks.add(Files.createDirectory(folder.resolve("d" + number)));
@@ -45,7 +48,11 @@ class MovedDataFolderTest {
       Await.await(Duration.ofMinutes(2), () -> store.pages().metric(SNAPSHOTS) >= taken + 2);
     }
     Folders.delete(used.resolve("index"));
-    Files.move(used, disks.getLast().resolve("server"));
+    if (isLost) {
+      Folders.delete(used);
+    } else {
+      Files.move(used, disks.getLast().resolve("server"));
+    }
     for (var disk : disks) {
       Folders.delete(disk.resolve("index-mirror"));
     }
