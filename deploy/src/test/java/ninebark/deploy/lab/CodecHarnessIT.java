@@ -157,6 +157,7 @@ class CodecHarnessIT {
   }
 
   @Test
+  @Tag("soak")
   void the_optional_functions_of_a_library_are_measured_in_several_forks() throws Exception {
     require("gcc");
     shell("gcc -shared -fPIC -o libxor.so deploy/src/test/resources/coders/xor.c");
@@ -204,6 +205,7 @@ class CodecHarnessIT {
   }
 
   @Test
+  @Tag("soak")
   void a_library_declares_its_lengths_and_gets_the_groups_of_any_layout() throws Exception {
     require("gcc");
     shell(
@@ -265,6 +267,7 @@ class CodecHarnessIT {
   }
 
   @Test
+  @Tag("soak")
   void a_library_declares_its_reads_for_several_losses_and_noisy_speeds_are_measured_longer()
       throws Exception {
     require("gcc");

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.SampleContents;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -16,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
@@ -37,6 +38,16 @@ class ReleasedFormatsTest {
   @AfterEach
   void stopProvider() throws IOException {
     sample.close();
+  }
+
+  /** The gate reads every release, but tries the rarer ways to open a store only on the newest. */
+  static List<String> releasesToRecover() throws IOException {
+    var all = ReleaseSample.releases();
+    return Soak.choose(List.of(all.getLast()), all);
+  }
+
+  static List<String> earlyReleases() {
+    return Soak.choose(List.of("0.1.0"), List.of("0.1.0", "0.2.0"));
   }
 
   private SampleContents unpack(String release, String store) throws Exception {
@@ -69,7 +80,7 @@ class ReleasedFormatsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.1.0", "0.2.0"})
+  @MethodSource("earlyReleases")
   void a_server_that_release_0_3_0_has_upgraded_can_be_upgraded_again(String first)
       throws Exception {
     sample.unpack(ReleaseSample.upgradedFrom(first));
@@ -92,7 +103,7 @@ class ReleasedFormatsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.1.0", "0.2.0"})
+  @MethodSource("earlyReleases")
   void the_archives_of_a_store_that_is_too_old_to_start_restore_it(String release)
       throws Exception {
     sample.unpack(ReleaseSample.upgradedFrom(release), "earlier-provider");
@@ -128,7 +139,7 @@ class ReleasedFormatsTest {
   }
 
   @ParameterizedTest
-  @MethodSource(ReleaseSample.ALL)
+  @MethodSource("releasesToRecover")
   void the_mirror_replaces_the_index_and_parity_two_disks(String release) throws Exception {
     var contents = unpack(release, "server");
     Folders.delete(sample.file("server/index"));
@@ -148,7 +159,7 @@ class ReleasedFormatsTest {
   }
 
   @ParameterizedTest
-  @MethodSource(ReleaseSample.ALL)
+  @MethodSource("releasesToRecover")
   void snapshot_and_shards_replace_the_index_and_its_mirror(String release) throws Exception {
     var contents = unpack(release, "server");
     Folders.delete(sample.file("server/index"));
@@ -161,7 +172,7 @@ class ReleasedFormatsTest {
 
   /** If an upgrade ended the hold, lifecycle rules could delete data before it was inspected. */
   @ParameterizedTest
-  @MethodSource(ReleaseSample.ALL)
+  @MethodSource("releasesToRecover")
   void a_restored_server_stays_on_hold_until_it_is_resumed(String release) throws Exception {
     sample.unpack(ReleaseSample.archiveOf(release));
     try (var store = sample.startHeldServer()) {
@@ -177,7 +188,7 @@ class ReleasedFormatsTest {
   }
 
   @ParameterizedTest
-  @MethodSource(ReleaseSample.ALL)
+  @MethodSource("releasesToRecover")
   void equal_machines_find_each_other_and_have_their_objects(String release) throws Exception {
     sample.unpack(ReleaseSample.archiveOf(release));
     try (var machines = sample.machines()) {

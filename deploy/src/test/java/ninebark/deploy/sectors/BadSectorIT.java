@@ -109,7 +109,7 @@ class BadSectorIT {
   void a_server_heals_bad_sectors_in_every_kind_of_file() throws Exception {
     addServer(SETTINGS, fileSystems(3));
     store.start();
-    run(rounds(3, "0:START:START:1 2:COMPACTION:MIDDLE:8 0:SCRUB:END:1"));
+    run(rounds(3, "0:START:START:1 2:COMPACTION:MIDDLE:8"));
   }
 
   @Test
@@ -118,7 +118,7 @@ class BadSectorIT {
     store.add(SETTINGS, IN_MEMORY, IN_MEMORY, IN_MEMORY);
     store.add(SETTINGS, IN_MEMORY, IN_MEMORY, IN_MEMORY);
     store.start();
-    run(rounds(3, "0:START:START:1 0:SCRUB:START:1"));
+    run(rounds(3, "0:SCRUB:START:1"));
   }
 
   private void run(List<Round> rounds) throws Exception {

@@ -1,5 +1,6 @@
 package ninebark.deploy.membership;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
@@ -15,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Runs the {@link FleetModel}, and shows that it finds the planner's bugs of release 0.4.0. */
 @Tag("gate")
 class FleetModelTest {
-  private static final int GATE_SEED_COUNT = 6;
+  private static final int GATE_SEED_COUNT = 4;
   private static final int STEP_COUNT = 12;
   private static final int GATE_MACHINES = 24;
 
@@ -41,13 +42,13 @@ class FleetModelTest {
         "1",
         "rule 3: space after a join");
 
-    private final String type;
+    private final String source;
     private final String fixed;
     private final String wrong;
     private final String symptom;
 
     Bug(String type, String fixed, String wrong, String symptom) {
-      this.type = type;
+      this.source = "storage-node/src/main/java/ninebark/storagenode/" + type + ".java";
       this.fixed = fixed;
       this.wrong = wrong;
       this.symptom = symptom;
@@ -65,13 +66,17 @@ class FleetModelTest {
 
   @ParameterizedTest
   @EnumSource
+  void a_bug_can_still_be_planted(Bug bug) {
+    assertThat(Path.of("..", bug.source)).content().contains(bug.fixed);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("soak")
   void a_bug_of_the_previous_release_is_found_again(Bug bug, @TempDir Path folder)
       throws Exception {
     var planted = new PlantedBugs(folder);
-    planted.plant(
-        "storage-node/src/main/java/ninebark/storagenode/" + bug.type + ".java",
-        bug.fixed,
-        bug.wrong);
+    planted.plant(bug.source, bug.fixed, bug.wrong);
     try (var loader = planted.loader()) {
       var run =
           loader

@@ -1,5 +1,6 @@
 package ninebark.deploy.membership;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
@@ -49,13 +50,13 @@ class IntruderModelTest {
         "current.machines()",
         "the index must keep");
 
-    final String type;
+    final String source;
     final String on;
     final String off;
     final String symptom;
 
     Protection(String type, String on, String off, String symptom) {
-      this.type = type;
+      this.source = "deploy/membership/src/main/java/ninebark/deploy/membership/" + type + ".java";
       this.on = on;
       this.off = off;
       this.symptom = symptom;
@@ -74,14 +75,15 @@ class IntruderModelTest {
 
   @ParameterizedTest
   @EnumSource
+  void a_protection_can_still_be_turned_off(Protection protection) {
+    assertThat(Path.of("..", protection.source)).content().contains(protection.on);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("soak")
   void a_missing_protection_is_noticed(Protection protection) throws Exception {
-    new PlantedBugs(folder)
-        .plant(
-            "deploy/membership/src/main/java/ninebark/deploy/membership/"
-                + protection.type
-                + ".java",
-            protection.on,
-            protection.off);
+    new PlantedBugs(folder).plant(protection.source, protection.on, protection.off);
     try (var loader = new PlantedBugs(folder).loader()) {
       var run =
           loader

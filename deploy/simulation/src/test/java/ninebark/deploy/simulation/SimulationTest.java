@@ -152,7 +152,7 @@ class SimulationTest {
   }
 
   @Test
-  @Tag("gate")
+  @Tag("soak")
   void an_acknowledged_entry_that_a_replica_lacks_is_found()
       throws IOException, InterruptedException {
     simulate("find", ReplicatedLog.Fault.FREQUENT_EARLY_ACKNOWLEDGEMENT.name());
