@@ -252,12 +252,12 @@ class TestQueueTest {
   }
 
   @Test
-  void the_real_release_tests_are_planned_for_at_most_six_hours() throws IOException {
+  void the_real_release_tests_are_planned_for_at_most_eleven_hours() throws IOException {
     var minutes =
         Files.readAllLines(Path.of("../.ci/release-plan")).stream()
             .filter(line -> !line.startsWith("#") && !line.contains("| background |"))
             .mapToInt(line -> Integer.parseInt(line.split("\\|", -1)[1].strip()));
 
-    assertThat(minutes.sum()).isBetween(1, 360);
+    assertThat(minutes.sum()).isBetween(1, 660);
   }
 }

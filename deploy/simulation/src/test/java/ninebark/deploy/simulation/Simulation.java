@@ -60,8 +60,8 @@ final class Simulation {
   /**
    * Usage: {@code replay SEED}, {@code short SEED}, {@code az SEED}, {@code sick SEED}, {@code
    * clocks SEED}, {@code repeat SEED}, {@code find FAULT}, {@code run SECONDS}, {@code count
-   * CLUSTERS}, {@code poll} or {@code monitors}. Exits with 1 if a guarantee was broken, or if a
-   * planted bug was not found.
+   * CLUSTERS SEED}, {@code poll} or {@code monitors}. Exits with 1 if a guarantee was broken, or if
+   * a planted bug was not found.
    */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     // Before randomness is simulated: two processes would choose the same temporary file.
@@ -92,7 +92,8 @@ final class Simulation {
           case "sick" -> progressesBesideSickMachine(Long.parseLong(arguments[1]));
           case "clocks" -> survivesWrongClocks(Long.parseLong(arguments[1]));
           case "run" -> runFor(Duration.ofSeconds(Long.parseLong(arguments[1])));
-          case "count" -> run(1, count -> count < Integer.parseInt(arguments[1]));
+          case "count" ->
+              run(Long.parseLong(arguments[2]), count -> count < Integer.parseInt(arguments[1]));
           default -> throw new IllegalArgumentException("unknown command " + arguments[0]);
         };
     System.out.flush();

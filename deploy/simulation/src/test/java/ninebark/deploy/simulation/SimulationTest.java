@@ -31,14 +31,16 @@ class SimulationTest {
   /** Set for long runs, which take new seeds. */
   private static final String LONG_RUN = "ninebark.minutes";
 
-  /** The clusters of a run without a limit of time, whose seeds are always the same. */
-  private static final int FIXED_CLUSTER_COUNT = 1;
+  /** The clusters of a run without a limit of time. */
+  private static final int CLUSTER_COUNT = Integer.getInteger("ninebark.seeds", 1);
 
   /**
    * Time after which a long run starts new processes. The JVM keeps some threads of killed
    * processes, and with them their clusters: a few MiB for each one that was simulated.
    */
   private static final long PROCESS_MINUTES = 45;
+
+  private static final int CLUSTERS_PER_PROCESS = 250;
 
   /** A seed also decides the shape of its cluster, and with it the CPU time of the simulation. */
   private static final String EQUAL_MACHINES_SEED = "14";
@@ -59,8 +61,8 @@ class SimulationTest {
   private String simulate(int processCount, String... arguments)
       throws IOException, InterruptedException {
     // The optimizing compiler pays off after minutes.
-    var compiler =
-        Long.getLong(LONG_RUN) == null ? "-XX:TieredStopAtLevel=1" : "-XX:+TieredCompilation";
+    boolean isLong = Long.getLong(LONG_RUN) != null || CLUSTER_COUNT > 1;
+    var compiler = isLong ? "-XX:+TieredCompilation" : "-XX:TieredStopAtLevel=1";
     var sockets = "-Djava.nio.channels.spi.SelectorProvider=" + SimulatedSockets.class.getName();
     return process()
         .run(
@@ -186,17 +188,21 @@ class SimulationTest {
   @Tag("soak")
   void clusters_keep_their_guarantees() throws IOException, InterruptedException {
     var seed = Optional.ofNullable(Long.getLong("ninebark.seed"));
+    var parts = new ArrayList<Executable>();
     if (seed.isPresent()) {
       simulate("replay", seed.get().toString());
     } else if (Long.getLong(LONG_RUN) == null) {
-      simulate("count", Integer.toString(FIXED_CLUSTER_COUNT));
+      for (int left = CLUSTER_COUNT; left > 0; left -= CLUSTERS_PER_PROCESS) {
+        var count = Integer.toString(Math.min(left, CLUSTERS_PER_PROCESS));
+        var first = Long.toString(Soak.choose((long) left, System.nanoTime()));
+        parts.add(() -> simulate("count", count, first));
+      }
     } else {
-      var parts = new ArrayList<Executable>();
       for (long left = Long.getLong(LONG_RUN); left > 0; left -= PROCESS_MINUTES) {
         var seconds = Long.toString(60 * Math.min(left, PROCESS_MINUTES));
         parts.add(() -> simulate(2, "run", seconds));
       }
-      assertAll(parts);
     }
+    assertAll(parts);
   }
 }

@@ -75,10 +75,11 @@ class ExplorerTest {
     var seed = Optional.ofNullable(Long.getLong("ninebark.seed"));
     var minutes = Optional.ofNullable(Long.getLong("ninebark.minutes"));
     long first = Seeds.choose(1);
+    long count = Long.getLong("ninebark.seeds", seed.isPresent() ? 1 : SOAK_SEEDS);
     explore(
         first,
-        minutes.isPresent() ? first + UNLIMITED : seed.orElse(first + SOAK_SEEDS - 1),
-        minutes.map(count -> 60 * count).orElse(UNLIMITED));
+        minutes.isPresent() ? first + UNLIMITED : first + count - 1,
+        minutes.map(length -> 60 * length).orElse(UNLIMITED));
   }
 
   @ParameterizedTest
