@@ -181,20 +181,23 @@ def when_idle(title):
     return [dict(zip(head, line)).get(column) or "–" for column in ("after", "MinIO", "Garage")]
 
 
+# Of an erasure set of six or seven drives.
+MINIO_DEFAULT_PARITY = 3
+
+
 def planned(option):
-    """Returns the space after parity, and the space to plan with, from the generated output of 'ninebark plan' for six drives of 8 TB."""
+    """Returns the space after parity, from the generated output of 'ninebark plan' for six drives of 8 TB."""
     plan = (ROOT / "deploy/docs/start/SIZING.md").read_text().split("$ ninebark plan --drives 6 --drive-size 8TB\n")[1]
-    return re.search(rf"{re.escape(option)} .*?(\S+ TB) +(\S+ TB)", plan).groups()
+    return re.search(rf"{re.escape(option)} .*?(\S+ TB)", plan).group(1)
 
 
 def summary(saved, root=""):
-    peers, (space, advised), (default, default_advised) = ("minio", "garage"), planned("--parity 2"), planned("(default)")
+    peers, space = ("minio", "garage"), planned("(default)")
     worst = [min((row for row in saved if row.is_rate and lead(saved[row], peer)), key=lambda row: lead(saved[row], peer).mean, default=None) for peer in peers]
-    lines = [["space of six 8 TB drives, if any two may fail", space, f"{(6 - 2) * 8} TB", f"{6 * 8 // 3} TB"],
+    lines = [["space of six 8 TB drives, by default", space, f"{(6 - MINIO_DEFAULT_PARITY) * 8} TB", f"{6 * 8 // 3} TB"],
              ["one idle server: share of a core", *when_idle("share of a core")], ["one idle server: memory", *when_idle("resident memory")],
              *([row.title, *cells(row, results, (CURRENT, *peers))] for row, results in saved.items() if row.name in FRONT_ROWS or row in worst)]
-    text = (f"The first row needs `--parity 2`. By default, Ninebark survives the failure of three of these drives, and leaves {default}.\n"
-            f"Because it needs room to work and keeps deleted data for a while, plan to fill {advised} of the {space}, or {default_advised} of the {default}.\n")
+    text = f"Ninebark then survives the failure of any three drives, and you can [choose more space]({root}deploy/docs/start/SIZING.md) instead of the third.\n"
     if saved:
         text += (f"\nThe rates were measured {setting(saved)}, so the three machines are simulated on one host. MinIO has the same parity and encryption as Ninebark, and Garage keeps three unencrypted copies.\n"
                  "The table includes Ninebark's worst result against each of them. A dash means that a rate was not measured.\n")
