@@ -19,6 +19,7 @@ import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.Bodies;
 import ninebark.deploy.fixture.Mounts;
 import ninebark.deploy.fixture.StoreProcess;
+import ninebark.storagenode.file.Hardware;
 import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -107,16 +108,20 @@ class LostIndexIT {
     var stalling = List.of(disks.getLast(), drive);
     // A disk that is not mounted while others are is refused.
     var mounts =
-        Stream.concat(
-                disks.stream()
-                    .filter(disk -> !stalling.contains(disk))
-                    .map(disk -> "mount --bind %1$s %1$s".formatted(disk)),
-                stalling.stream().map(LostIndexIT::mountWithFileBelow))
+        Stream.concat(disks.stream(), Stream.of(drive))
+            .map(
+                one ->
+                    (stalling.contains(one)
+                            ? mountWithFileBelow(one)
+                            : "mount --bind %1$s %1$s".formatted(one))
+                        + " && "
+                        + declaration(one))
             .collect(Collectors.joining(" && "));
     try (var store = StoreProcess.start(drive.resolve("data"), options(disks, mounts));
         var s3 = store.clientWithoutRetries()) {
       s3.createBucket(r -> r.bucket("objects"));
       for (var stalled : stalling) {
+        awaitMirrors(store);
         writeWhile(
             s3,
             () -> {
@@ -132,6 +137,11 @@ class LostIndexIT {
       }
       assertThat(store.stop()).isZero();
     }
+  }
+
+  /** The store would see that all these folders are on one physical drive, and keep no mirror. */
+  private static String declaration(Path drive) {
+    return "echo name %s > %s".formatted(drive.getFileName(), drive.resolve(Hardware.DECLARATION));
   }
 
   private static String below(Path drive) {
