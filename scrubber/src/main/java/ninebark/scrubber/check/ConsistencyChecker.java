@@ -71,6 +71,9 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
 
   private static final Duration TRIM_INTERVAL = Duration.ofSeconds(30);
 
+  /** Time between two looks at the suspects that a failed request has left undecided. */
+  private static final Duration LOOK_INTERVAL = Duration.ofSeconds(30);
+
   /** Time between two queries for the result of another gateway's pass. */
   private static final Duration RESULT_INTERVAL = Duration.ofSeconds(10);
 
@@ -278,6 +281,9 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     if (isWaitingForTrim) {
       return TRIM_INTERVAL;
     }
+    if (suspects.needAnotherLook(clock.instant())) {
+      return LOOK_INTERVAL;
+    }
     if (isWaitingForSuspects()) {
       return POLL_INTERVAL;
     }
@@ -377,7 +383,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
       case Position.OnDisk position -> advance(checkDisk(position, tally), tally);
       case Position.AtEnd() -> {
         if (!isWaitingForSuspects()) {
-          end();
+          judgeSuspects();
         }
       }
     }
@@ -467,18 +473,24 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
         && !hasPassed(config.startDelay(), suspectsDue.minus(config.startDelay()));
   }
 
+  /** Looks at the suspects again, and ends the pass unless some of them need a further look. */
+  private void judgeSuspects() throws IOException {
+    var began = clock.instant();
+    suspects.apply(
+        referencedStripes.judge(referencedStripes.withoutSnapshotFiles(suspects.kept())), began);
+    if (!suspects.needAnotherLook(clock.instant())) {
+      end();
+    }
+  }
+
   private void end() throws IOException {
-    var verdict = referencedStripes.judge(referencedStripes.withoutSnapshotFiles(suspects.kept()));
-    var found = verdict.lost();
+    var found = referencedStripes.named(suspects.lost());
     long lostCount = found.isEmpty() ? 0 : found.size() + suspects.omittedCount();
     if (found.isEmpty() && suspects.omittedCount() > 0) {
       // The first suspects were deleted or have returned, which proves nothing about the others.
       request();
     }
-    if (verdict.undecidedCount() > 0) {
-      // Otherwise one failed request would hide a loss until the next regular pass.
-      request();
-    }
+    long unverifiedCount = suspects.uncountedStripeCount();
     suspects = new Suspects(pageCount);
     lost = found.stream().limit(REPORTED_LOST_COUNT).toList();
     for (var stripe : lost) {
@@ -497,7 +509,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     var tally =
         new CheckTally()
             .add(Count.LOST_STRIPES, lostCount)
-            .add(Count.UNVERIFIED_STRIPES, verdict.undecidedCount());
+            .add(Count.UNVERIFIED_STRIPES, unverifiedCount);
     progress = progress.advance(new Position.AtEnd(), tally).end(clock.instant());
     isResultUnsaved = !shared.saveResult(progress);
     finished = Optional.of(progress);

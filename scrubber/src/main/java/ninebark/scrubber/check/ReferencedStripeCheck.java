@@ -43,8 +43,10 @@ record ReferencedStripeCheck(
   /**
    * A referenced stripe with fewer shards than reading needs. It may be in the middle of its
    * deletion, so it is checked again before it is called lost.
+   *
+   * @param isCountedAsUnverified true if a disk did not respond when the stripe was first checked
    */
-  record Suspect(ExtentReference reference, Extent extent) {
+  record Suspect(ExtentReference reference, Extent extent, boolean isCountedAsUnverified) {
     StripeKey stripe() {
       return keyOf(extent);
     }
@@ -69,11 +71,12 @@ record ReferencedStripeCheck(
   }
 
   /**
-   * The result of the second look at the suspects.
+   * The result of another look at the suspects.
    *
-   * @param undecidedCount the suspects that may still be lost, because a disk did not respond
+   * @param lost without the {@linkplain #named names} of packed objects
+   * @param undecided the suspects that may still be lost, because a disk did not respond
    */
-  record Verdict(List<LostStripe> lost, int undecidedCount) {}
+  record Verdict(List<LostStripe> lost, List<Suspect> undecided) {}
 
   /**
    * Checks a stripe of the ledger.
@@ -92,16 +95,21 @@ record ReferencedStripeCheck(
       Suspects suspects)
       throws IOException {
     var extent = stripe.extent();
+    boolean isUnverified = false;
     if (group.isPresent()) {
       tally.add(Count.REFERENCED_STRIPES, 1).add(Count.REFERENCED_BYTES, stripe.objectBytes());
       tally.add(Count.EXPECTED_BYTES, StoredSize.of(group.get().scheme(), extent).bytes());
-      if (isRecent(extent, createdBeforeMillis)
-          || check(extent, shards(extent, group.get(), lists.apply(group.get())), tally)) {
+      if (isRecent(extent, createdBeforeMillis)) {
         return;
       }
+      var shards = shards(extent, group.get(), lists.apply(group.get()));
+      if (check(extent, shards, tally)) {
+        return;
+      }
+      isUnverified = !shards.unknown.isEmpty();
     }
     for (var found : index.query(new Query.FindReferences(List.of(stripe.position())))) {
-      suspects.add(new Suspect(found.row(), found.extent()));
+      suspects.add(new Suspect(found.row(), found.extent(), isUnverified));
     }
   }
 
@@ -200,7 +208,7 @@ record ReferencedStripeCheck(
     var map = lookup.map().get();
     var lost = new ArrayList<LostStripe>();
     var checked = new HashSet<Extent>();
-    int undecidedCount = 0;
+    var undecided = new ArrayList<Suspect>();
     for (var stripe : suspects) {
       if (!checked.add(stripe.extent) || !isReferenced(stripe.extent)) {
         continue;
@@ -216,16 +224,16 @@ record ReferencedStripeCheck(
                 owner.filter(found -> !found.isPack()),
                 Optional.empty()));
       } else if (!shards.get().areKnownToBeEnoughFor(stripe.extent)) {
-        undecidedCount++;
+        undecided.add(stripe);
       }
     }
-    return new Verdict(named(lost), undecidedCount);
+    return new Verdict(lost, undecided);
   }
 
   /**
    * Adds the names of packed objects from the index, because a pack's table may be lost with it.
    */
-  private List<LostStripe> named(List<LostStripe> lost) throws IOException {
+  List<LostStripe> named(List<LostStripe> lost) throws IOException {
     var blobs =
         lost.stream()
             .map(LostStripe::extent)

@@ -13,15 +13,21 @@ import java.util.stream.IntStream;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
-import ninebark.scrubber.FailingCalls;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.ReportedLosses;
 import ninebark.scrubber.StripeReferenceLookup;
 import ninebark.scrubber.repair.MissingShardVerdict;
+import ninebark.scrubber.state.CheckProgress;
 import ninebark.scrubber.state.CheckTally;
 import ninebark.scrubber.state.PendingDamage;
 import ninebark.storagenode.DiskTimeoutException;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.fixture.FailingCalls;
+import ninebark.storagenode.fixture.Waiting;
+import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.placement.ShardVerification;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -72,7 +78,7 @@ class FailedCallsTest {
     var earlier = store.checker.status().finished();
     for (int i = 0; i < STEP_COUNT && store.checker.status().finished().equals(earlier); i++) {
       // So much time makes the checker save its progress after each step.
-      store.later(Duration.ofHours(1));
+      store.later(SharedProgress.INTERVAL);
       try {
         store.checker.step();
       } catch (IOException _) {
@@ -142,26 +148,125 @@ class FailedCallsTest {
         });
   }
 
-  @Test
-  void a_suspect_that_a_failed_call_leaves_undecided_is_checked_again_at_once() throws Exception {
-    var store = new SimulatedStore(1);
-    var _ = put(store, "lost", 0, N - K + 1);
+  /** Loses a stripe beside intact stripes, and checks until it is the only work that is left. */
+  private static void checkUntilSuspectIsLeft(SimulatedStore store, int lostCount)
+      throws Exception {
+    var _ = put(store, "lost", 0, lostCount);
+    IntStream.range(0, 20).forEach(number -> put(store, "intact-" + number, 1, 0));
     store.later(Duration.ofHours(1));
-    for (int i = 0; i < STEP_COUNT && store.checker.suspectCount() == 0; i++) {
-      store.checker.step();
-    }
-    store.cluster.listener =
-        (_, disk, _) -> {
-          throw new DiskTimeoutException(disk + " is slow");
-        };
-    assertThat(store.checker.finishPass().tally().get(CheckTally.Count.UNVERIFIED_STRIPES)).isOne();
-    store.cluster.listener = (_, _, _) -> {};
+    do {
+      var _ = store.checker.runOnce();
+    } while (!(store.checker.status().running().orElseThrow().position()
+        instanceof CheckProgress.Position.AtEnd));
+    assertThat(store.checker.suspectCount()).isOne();
+  }
 
+  /** Lets the requests for the first shards of any stripe fail, and counts them. */
+  private static AtomicLong failRequests(SimulatedStore store, int shardCount) {
+    var failedCount = new AtomicLong();
+    store.cluster.listener =
+        (_, disk, key) -> {
+          if (key.shard() < shardCount) {
+            failedCount.incrementAndGet();
+            throw new DiskTimeoutException(disk + " is slow");
+          }
+        };
+    return failedCount;
+  }
+
+  private static CheckProgress resultAfterSomeRounds(SimulatedStore store) throws Exception {
     for (int i = 0; i < STEP_COUNT; i++) {
       var _ = store.checker.runOnce();
     }
+    assertThat(store.checker.status().running()).isEmpty();
+    return store.checker.status().finished().orElseThrow();
+  }
 
-    assertThat(store.checker.status().lostCount()).isOne();
+  @Test
+  void a_check_asks_again_about_an_undecided_suspect_and_about_nothing_else() throws Exception {
+    var store = new SimulatedStore(1);
+    checkUntilSuspectIsLeft(store, N - K + 1);
+    var _ = failRequests(store, 1);
+
+    assertThat(store.checker.runOnce()).isGreaterThan(Duration.ofSeconds(10));
+    assertThat(store.checker.status().finished()).isEmpty();
+
+    var asked = new ArrayList<GroupId>();
+    store.cluster.listener = (_, _, key) -> asked.add(key.group());
+    store.cluster.disks.values().forEach(disk -> disk.listedCount.set(0));
+    var result = resultAfterSomeRounds(store);
+
+    assertThat(result.pass()).isOne();
+    assertThat(result.tally().get(CheckTally.Count.LOST_STRIPES)).isOne();
+    assertThat(result.tally().get(CheckTally.Count.UNVERIFIED_STRIPES)).isZero();
+    assertThat(asked).containsOnly(new GroupId(0)).hasSizeLessThanOrEqualTo(N);
+    assertThat(store.cluster.disks.values())
+        .as("each disk lists one short page")
+        .allMatch(disk -> disk.listedCount.get() <= 4);
+  }
+
+  @Test
+  void a_suspect_that_stays_undecided_counts_once_as_unverified_and_blocks_no_later_check()
+      throws Exception {
+    for (int earlyFailureCount : new int[] {0, 1}) {
+      var store = new SimulatedStore(1);
+      var _ = failRequests(store, earlyFailureCount);
+      checkUntilSuspectIsLeft(store, N - K + 1 + earlyFailureCount);
+      var failedCount = failRequests(store, 1 + earlyFailureCount);
+
+      var result = resultAfterSomeRounds(store);
+
+      assertThat(result.pass()).isOne();
+      assertThat(result.tally().get(CheckTally.Count.UNVERIFIED_STRIPES)).isOne();
+      assertThat(failedCount).hasValue((1L + earlyFailureCount) * Suspects.MAX_LOOKS);
+
+      store.cluster.listener = (_, _, _) -> {};
+      store.later(Duration.ofHours(6));
+      assertThat(resultAfterSomeRounds(store).tally().get(CheckTally.Count.LOST_STRIPES)).isOne();
+    }
+  }
+
+  @Test
+  void a_suspect_is_given_up_sooner_if_the_failing_requests_take_long() throws Exception {
+    var store = new SimulatedStore(1);
+    checkUntilSuspectIsLeft(store, N - K + 1);
+    var _ = failRequests(store, 1);
+
+    var _ = store.checker.runOnce();
+    store.later(Duration.ofHours(1));
+    var _ = store.checker.runOnce();
+
+    assertThat(
+            store
+                .checker
+                .status()
+                .finished()
+                .orElseThrow()
+                .tally()
+                .get(CheckTally.Count.UNVERIFIED_STRIPES))
+        .isOne();
+  }
+
+  @Test
+  void a_loss_is_neither_forgotten_nor_counted_twice_while_another_suspect_is_undecided()
+      throws Exception {
+    var store = new SimulatedStore(1);
+    var undecided = put(store, "undecided", 0, N - K + 1);
+    var _ = put(store, "lost", 0, N);
+    store.later(Duration.ofHours(1));
+    while (store.checker.suspectCount() < 2) {
+      store.checker.step();
+    }
+    var _ = failRequests(store, 1);
+    while (store.checker.suspectCount() == 2) {
+      store.checker.step();
+    }
+    store.cluster.listener = (_, _, _) -> {};
+
+    assertThat(store.checker.finishPass().tally().get(CheckTally.Count.LOST_STRIPES)).isEqualTo(2);
+    assertThat(store.checker.status().lost())
+        .map(LostStripe::extent)
+        .containsOnlyOnce(SimulatedStore.extent(undecided));
   }
 
   @Test
@@ -194,7 +299,7 @@ class FailedCallsTest {
     var verifier =
         new RedundancyVerifier(
             map,
-            calls.disksOf(store.cluster),
+            calls.disksOf(store.cluster::disk),
             new StripeReferenceLookup(index),
             repairs,
             new PendingDamage(index, List::of),
@@ -219,6 +324,40 @@ class FailedCallsTest {
       }
     }
     assertThat(isRepairing).as("the group is still incomplete after its repair").isFalse();
+  }
+
+  @Test
+  void a_group_whose_verification_fails_stays_incomplete_and_the_worker_reports_it()
+      throws Exception {
+    var store = new SimulatedStore(1);
+    var stripe = put(store, "key", 0, 2).key();
+    var emptied = List.of(store.cluster.assignedDisk(stripe.shard(0)).id());
+    var map = new CurrentClusterMap(store.index, store.cluster.map);
+    var _ =
+        map.change(
+            now ->
+                new Relocation.Result.Planned(
+                    now.withGroups(ShardVerification.unverified(now.groups(), emptied))));
+    var _ = failRequests(store, N);
+
+    try (var verifier =
+        new RedundancyVerifier(
+            map,
+            store.cluster::disk,
+            new StripeReferenceLookup(store.index),
+            new ReportedLosses(store.losses::add),
+            new PendingDamage(store.index, List::of),
+            () -> true,
+            () -> store.now,
+            () -> 0)) {
+      verifier.start();
+      Waiting.await(() -> verifier.workers().getFirst().status().failedCount() > 0);
+    }
+
+    assertThat(map.get().groups())
+        .filteredOn(group -> !group.missing().isEmpty())
+        .map(PlacementGroup::id)
+        .containsExactly(stripe.group());
   }
 
   @Test

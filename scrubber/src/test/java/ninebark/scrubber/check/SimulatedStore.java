@@ -29,7 +29,6 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.fixture.MemoryIndex;
-import ninebark.scrubber.FailingCalls;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.ReportedLosses;
@@ -45,6 +44,7 @@ import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.background.Activity;
+import ninebark.storagenode.fixture.FailingCalls;
 import ninebark.storagenode.fixture.Seeds;
 
 /** The real index with disks in memory and a consistency checker. */
@@ -89,7 +89,7 @@ final class SimulatedStore {
   /** Starts a checker whose calls may fail. If the start fails, the process starts again. */
   void open(FailingCalls calls) throws IOException {
     try {
-      open(calls.of(Index.class, index), calls.disksOf(cluster));
+      open(calls.of(Index.class, index), calls.disksOf(cluster::disk));
     } catch (IOException _) {
       open();
     }

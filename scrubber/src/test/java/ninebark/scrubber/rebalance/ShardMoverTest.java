@@ -15,7 +15,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
-import ninebark.scrubber.FailingCalls;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryDisk;
 import ninebark.scrubber.state.StripeKey;
@@ -27,6 +26,7 @@ import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeId;
+import ninebark.storagenode.fixture.FailingCalls;
 import ninebark.storagenode.task.TaskRunner;
 import org.junit.jupiter.api.Test;
 
@@ -48,7 +48,7 @@ class ShardMoverTest {
     FailingCalls.sweep(
         calls -> {
           var move = new Move();
-          var mover = move.mover(calls.disksOf(move.cluster));
+          var mover = move.mover(calls.disksOf(move.cluster::disk));
 
           var result = mover.move(move.move, () -> true);
 
@@ -75,6 +75,19 @@ class ShardMoverTest {
     assertThat(result).isEqualTo(new ShardMover.TurnResult.Moved());
     assertThat(move.keys).filteredOn(move::isOnTarget).hasSize(2).doesNotContain(erased);
     assertThat(move.losses).isEmpty();
+  }
+
+  @Test
+  void a_damaged_shard_is_reported_and_neither_copied_nor_erased() {
+    var move = new Move();
+    var damaged = move.keys.getFirst();
+    move.from.flip(damaged, 3);
+
+    var _ = move.mover(move.cluster::disk).move(move.move, () -> true);
+
+    assertThat(move.losses).map(StripeLoss::stripe).containsOnly(StripeKey.of(damaged));
+    assertThat(move.from.holds(damaged)).isTrue();
+    assertThat(move.to.holds(damaged)).isFalse();
   }
 
   /** Three shards of one position that are to move to a disk outside their group. */
