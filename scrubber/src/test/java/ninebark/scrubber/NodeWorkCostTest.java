@@ -37,14 +37,9 @@ import ninebark.scrubber.state.PendingDamage;
 import ninebark.scrubber.throttle.ClientLoad;
 import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.DiskId;
-import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskState;
-import ninebark.storagenode.DiskStatus;
-import ninebark.storagenode.Disks;
-import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.background.Activity;
-import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.Relocation;
@@ -117,52 +112,6 @@ class NodeWorkCostTest {
     };
   }
 
-  /** The nodes' disks as the leader's scrubs see them. */
-  private record RemoteHardDisks(MemoryNodes nodes) implements Disks {
-    @Override
-    public Optional<ShardDisk> disk(DiskId id) {
-      return nodes.ofLeader(id);
-    }
-
-    @Override
-    public Optional<DiskInspector> inspector(DiskId id) {
-      return Optional.empty();
-    }
-
-    @Override
-    public DeviceClass deviceClass(DiskId id) {
-      return DeviceClass.HDD;
-    }
-
-    @Override
-    public DiskStatus status(DiskId id) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void replace(DiskId id) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void clearErrors(DiskId id) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void cancelReplacement(DiskId id) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public List<ShardDisk> all() {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void close() {}
-  }
-
   private ScrubScheduler scrubs(MemoryNodes nodes, DiskTasks tasks, Index index, boolean leads)
       throws IOException {
     var usual = ScrubConfig.DEFAULT;
@@ -177,7 +126,7 @@ class NodeWorkCostTest {
                 Duration.ZERO),
             new ScrubbedStore(
                 new CurrentClusterMap(index, map),
-                new RemoteHardDisks(nodes),
+                new MemoryDisks(nodes::ofLeader),
                 tasks,
                 index,
                 () -> new IndexInspector.Inspection(0, List.of())),

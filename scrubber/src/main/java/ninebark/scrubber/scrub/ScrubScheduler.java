@@ -197,9 +197,8 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
   }
 
   /** Ends a pause and begins a pass of every disk and a consistency check at once. */
-  public void start() {
-    control.start();
-    shareCommands(Optional.of(clock.instant()));
+  public void start() throws IOException {
+    shareCommands(Optional.of(clock.instant()), Optional.empty(), control::start);
     LOG.info("a scrub of all disks was requested");
   }
 
@@ -208,17 +207,15 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
    *
    * @return the end of the pause
    */
-  public Instant pause() {
+  public Instant pause() throws IOException {
     var until = clock.instant().plus(ScrubConfig.MAX_PAUSE);
-    control.pauseUntil(until);
-    shareCommands(Optional.empty());
+    shareCommands(Optional.empty(), Optional.of(until), () -> control.pauseUntil(until));
     LOG.info("scrub is paused until {}", until);
     return until;
   }
 
-  public void resume() {
-    control.resume();
-    shareCommands(Optional.empty());
+  public void resume() throws IOException {
+    shareCommands(Optional.empty(), Optional.empty(), control::resume);
     LOG.info("scrub is resumed");
   }
 
@@ -356,14 +353,27 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
     }
   }
 
-  private void shareCommands(Optional<Instant> requested) {
-    var pausedUntil = control.pausedUntil();
+  /**
+   * Saves a command for the other gateways, and applies it here.
+   *
+   * @throws IOException if the index fails and another gateway scrubs, so that the command may have
+   *     no effect
+   */
+  private void shareCommands(
+      Optional<Instant> requested, Optional<Instant> pausedUntil, Runnable apply)
+      throws IOException {
     sharing.lock();
     try {
-      commands = shared.saveCommands(requested, pausedUntil);
-    } catch (IOException failure) {
-      LOG.warn(
-          "the command applies only to this gateway, because the index did not save it", failure);
+      try {
+        commands = shared.saveCommands(requested, pausedUntil);
+      } catch (IOException failure) {
+        if (!control.isBackgroundLeader()) {
+          throw failure;
+        }
+        LOG.warn(
+            "the command applies only to this gateway, because the index did not save it", failure);
+      }
+      apply.run();
     } finally {
       sharing.unlock();
     }

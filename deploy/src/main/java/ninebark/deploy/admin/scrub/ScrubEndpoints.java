@@ -46,12 +46,16 @@ public final class ScrubEndpoints {
         command(scrubber, diskNames, buckets, cipher, () -> scrubber.scrub().resume()));
   }
 
+  private interface ScrubCommand {
+    void run() throws IOException;
+  }
+
   private static AdminEndpoint command(
       Scrubber scrubber,
       Supplier<Map<DiskId, String>> diskNames,
       AllBuckets buckets,
       DataCipher cipher,
-      Runnable command) {
+      ScrubCommand command) {
     return AdminEndpoint.post(
         AdminAction.MANAGE_BACKGROUND_WORK,
         _ -> {
