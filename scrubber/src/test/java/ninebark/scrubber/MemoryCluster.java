@@ -1,5 +1,6 @@
 package ninebark.scrubber;
 
+import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -13,6 +14,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BiPredicate;
 import ninebark.erasure.Codec;
 import ninebark.erasure.Codecs;
 import ninebark.erasure.Scheme;
@@ -21,6 +23,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DiskTimeoutException;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
@@ -31,6 +34,8 @@ import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.background.ParallelTasks;
 import ninebark.storagenode.placement.HandoffDisks;
+import ninebark.storagenode.task.DiskTask;
+import ninebark.storagenode.task.DiskTasks;
 import ninebark.storagenode.task.TaskRunner;
 
 /** Disks in memory with stripes whose every byte is known. */
@@ -70,6 +75,25 @@ public final class MemoryCluster {
 
   public Optional<ShardDisk> disk(DiskId id) {
     return Optional.ofNullable(disks.get(id));
+  }
+
+  /** Returns the tasks as nodes run them that do not respond to some of them. */
+  public DiskTasks tasksFailing(BiPredicate<DiskId, DiskTask<?>> fails) {
+    return new DiskTasks() {
+      @Override
+      public boolean runOnNodes() {
+        return true;
+      }
+
+      @Override
+      public <R extends DiskTask.Result> R run(
+          DiskId disk, DiskTask<R> task, Set<DiskId> waitingFor) throws IOException {
+        if (fails.test(disk, task)) {
+          throw new DiskTimeoutException("the node of " + disk + " does not respond");
+        }
+        return tasks.run(disk, task, waitingFor);
+      }
+    };
   }
 
   public Codec codec(Scheme any) {

@@ -1,7 +1,6 @@
 package ninebark.scrubber.check;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -631,7 +630,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
         throws IOException, InterruptedException {
       if (!repair.isInBatch) {
         repair.hasFailed = !isQueued;
-        return missing(member.group, repair.seen).isEmpty()
+        return lookup.missing(member.group, repair.seen).isEmpty()
             || (!isQueued && isGivenUp(repair.seen.stripe()));
       }
       // If its batch has not written a shard, the stripe's label and the index must say why.
@@ -697,7 +696,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
 
   private boolean isToBeRepaired(PlacementGroup group, GroupWalk.Listed seen)
       throws IOException, InterruptedException {
-    var missing = missing(group, seen);
+    var missing = lookup.missing(group, seen);
     if (missing.isEmpty()) {
       return false;
     }
@@ -794,15 +793,6 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   private boolean mustAbandon(long lastProgressNanos) {
     return !isBackgroundLeader.getAsBoolean()
         || nanos.getAsLong() - lastProgressNanos > REPAIR_TIMEOUT.toNanos();
-  }
-
-  private ShardSet missing(PlacementGroup group, GroupWalk.Listed seen)
-      throws IOException, InterruptedException {
-    try {
-      return lookup.missing(group, seen);
-    } catch (InterruptedIOException stop) {
-      throw new InterruptedException(Failures.describe(stop));
-    }
   }
 
   private boolean isReadable(PlacementGroup group, GroupWalk.Listed seen) throws IOException {

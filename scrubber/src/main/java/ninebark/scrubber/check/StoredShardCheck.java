@@ -1,7 +1,6 @@
 package ninebark.scrubber.check;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -129,9 +128,10 @@ record StoredShardCheck(ShardLookup lookup, Index index, InstantSource clock) {
           tally.add(Count.MOVED_SHARDS, 1);
         }
         moved.add(shard);
-      } catch (InterruptedIOException closing) {
-        throw closing;
       } catch (IOException failure) {
+        if (Thread.currentThread().isInterrupted()) {
+          throw failure;
+        }
         LOG.warn(
             "disk {}: misplaced shard {} was not moved: {}", disk.id(), shard, failure.toString());
       }

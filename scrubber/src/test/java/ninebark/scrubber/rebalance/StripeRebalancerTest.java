@@ -46,6 +46,7 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.ShardMissingException;
 import ninebark.storagenode.background.Backlog;
 import ninebark.storagenode.fixture.MemoryStripes;
 import ninebark.storagenode.placement.Relocation;
@@ -339,6 +340,28 @@ class StripeRebalancerTest {
     assertThat(stripeRebalancer.movedStripes()).isZero();
     assertThat(reported).isNotEmpty().allMatch(loss -> loss.shards().contains(parity));
     assertThat(index.query(new Query.CountGarbage()).objects()).isZero();
+  }
+
+  @Test
+  void a_stripe_whose_shard_vanishes_during_its_copy_stays_and_leaves_no_copy() throws Exception {
+    long heldBefore = heldBytes();
+    cluster.listener =
+        (query, _, key) -> {
+          if (query.equals("read") && key.shard() == SCHEME.k()) {
+            throw new ShardMissingException(key + " was erased");
+          }
+        };
+
+    balanced();
+
+    assertThat(stripeRebalancer.movedStripes()).isZero();
+    assertThat(reported).isEmpty();
+    assertThat(heldBytes()).isEqualTo(heldBefore);
+    checkObjects();
+  }
+
+  private long heldBytes() {
+    return cluster.disks.values().stream().mapToLong(disk -> disk.status().liveBytes()).sum();
   }
 
   @Test

@@ -246,6 +246,14 @@ class StripeRepairTest {
       assertThat(disk.holds(key)).isTrue();
 
       other.state = DiskState.UP;
+      cluster.listener =
+          (query, _, _) -> {
+            if (query.equals("erase")) {
+              throw new IOException("timed out");
+            }
+          };
+      assertThat(repair().run(plan)).isInstanceOf(RepairOutcome.Attempted.class);
+      cluster.listener = (_, _, _) -> {};
       assertThat(repair().run(plan)).isEqualTo(new RepairOutcome.Unreferenced());
       assertThat(disk.holds(key)).isFalse();
     }

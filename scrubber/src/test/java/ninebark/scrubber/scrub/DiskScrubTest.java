@@ -23,6 +23,7 @@ import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryDisk;
 import ninebark.scrubber.ReportedLosses;
 import ninebark.scrubber.state.ScrubProgress;
+import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -34,6 +35,7 @@ import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.background.Backlog;
+import ninebark.storagenode.task.DiskTasks;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -62,6 +64,8 @@ class DiskScrubTest {
   /** The groups whose stripes are compared: none, so that each read is one of the scrub itself. */
   private ClusterMap compared = cluster.map.withGroups(List.of());
 
+  private DiskTasks comparingTasks = cluster.tasks;
+
   private void fill(int stripes) {
     for (int i = 0; i < stripes; i++) {
       cluster.write(random.nextInt(8), 1000 + i, 4, 128, random);
@@ -86,7 +90,7 @@ class DiskScrubTest {
             cluster.tasks,
             new ParityCheck(
                 () -> compared,
-                cluster.tasks,
+                comparingTasks,
                 new ReportedLosses(found::add),
                 clock,
                 new SimpleMeterRegistry()),
@@ -199,6 +203,22 @@ class DiskScrubTest {
     var scrub = scrub(ScrubProgress.first(id, now), 0, Optional.empty());
     runUntil(scrub, () -> scrub.progress().isDone());
     assertThat(found).isNotEmpty().allMatch(loss -> loss.wrong().contains(0));
+  }
+
+  @Test
+  void a_comparison_of_parity_that_fails_does_not_keep_a_pass_from_finding_damage()
+      throws Exception {
+    fill(100);
+    compared = cluster.map;
+    comparingTasks = cluster.tasksFailing((_, _) -> true);
+    var damaged = storedBytes().getLast();
+    disk.flip(damaged, 9);
+    var scrub = scrub(ScrubProgress.first(id, now), 0, Optional.empty());
+
+    runUntil(scrub, () -> scrub.progress().isDone());
+
+    assertThat(read).containsAll(storedBytes());
+    assertThat(found).map(StripeLoss::stripe).containsExactly(StripeKey.of(damaged));
   }
 
   @Test

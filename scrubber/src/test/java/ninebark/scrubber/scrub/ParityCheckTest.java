@@ -20,6 +20,8 @@ import ninebark.scrubber.state.ScrubProgress;
 import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.task.DiskTask;
+import ninebark.storagenode.task.DiskTasks;
 import org.junit.jupiter.api.Test;
 
 class ParityCheckTest {
@@ -30,13 +32,16 @@ class ParityCheckTest {
   private final List<StripeLoss> losses = new CopyOnWriteArrayList<>();
   private Instant now = Instant.parse("2026-11-21T00:00:00Z");
   private ScrubProgress progress = ScrubProgress.first(cluster.map.disks().getFirst().disk(), now);
-  private final ParityCheck parity =
-      new ParityCheck(
-          () -> cluster.map,
-          cluster.tasks,
-          new ReportedLosses(losses::add),
-          () -> now,
-          new SimpleMeterRegistry());
+  private ParityCheck parity = parityCheck(cluster.tasks);
+
+  private ParityCheck parityCheck(DiskTasks tasks) {
+    return new ParityCheck(
+        () -> cluster.map,
+        tasks,
+        new ReportedLosses(losses::add),
+        () -> now,
+        new SimpleMeterRegistry());
+  }
 
   private StripeKey stored(int dataShards) {
     return cluster.write(random.nextInt(4), now.toEpochMilli() - 1, dataShards, 128, random).key();
@@ -98,6 +103,23 @@ class ParityCheckTest {
     cluster.assignedDisk(stripe.shard(1)).state = DiskState.OFFLINE;
     var expected = new StripeLoss(stripe, ShardSet.of(0), ShardSet.EMPTY, now);
     pass();
+    assertThat(losses).containsExactly(expected);
+  }
+
+  @Test
+  void a_node_that_does_not_respond_is_not_blamed_and_hides_no_wrong_shard() throws Exception {
+    var stripe = stored(SCHEME.k());
+    cluster.assignedDisk(stripe.shard(0)).forge(stripe.shard(0), 9);
+    parity =
+        parityCheck(
+            cluster.tasksFailing(
+                (disk, task) ->
+                    task instanceof DiskTask.Sign
+                        && disk.equals(cluster.assignedDisk(stripe.shard(1)).id())));
+    var expected = new StripeLoss(stripe, ShardSet.EMPTY, ShardSet.of(0), now);
+
+    pass();
+
     assertThat(losses).containsExactly(expected);
   }
 }

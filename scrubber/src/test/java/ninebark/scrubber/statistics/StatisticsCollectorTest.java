@@ -9,9 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import ninebark.erasure.Scheme;
+import ninebark.metadata.ForwardingIndex;
+import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reports;
 import ninebark.metadata.fixture.MemoryIndex;
@@ -26,6 +29,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -56,10 +60,16 @@ class StatisticsCollectorTest {
 
   private StatisticsCollector gateway(boolean leads, Supplier<StatisticsCollector.Readings> counted)
       throws IOException {
+    return gateway(index, leads, counted);
+  }
+
+  private StatisticsCollector gateway(
+      Index connection, boolean leads, Supplier<StatisticsCollector.Readings> counted)
+      throws IOException {
     return new StatisticsCollector(
         () -> map,
         id -> isRebuilding ? DiskStatus.rebuilding(5) : cluster.disks.get(id).status(),
-        index,
+        connection,
         () -> leads,
         GRACE,
         () -> now,
@@ -190,6 +200,40 @@ class StatisticsCollectorTest {
     assertThat(statistics.repairCount()).isEqualTo(2);
     assertThat(statistics.meanRepair()).isEqualTo(Duration.ofSeconds(40));
     assertThat(statistics.damageCount()).isEqualTo(6);
+  }
+
+  @Test
+  void repairs_that_an_offline_index_has_missed_are_counted_later() throws IOException {
+    var isOffline = new AtomicBoolean();
+    var connection =
+        new ForwardingIndex() {
+          @Override
+          public Index index() {
+            return index;
+          }
+
+          @Override
+          public <R> R query(Query<R> query) throws IOException {
+            if (isOffline.get()) {
+              throw new IOException("the index is offline");
+            }
+            return index.query(query);
+          }
+        };
+    try (var collector = gateway(connection, true, () -> readings)) {
+      readings =
+          new StatisticsCollector.Readings(0, new Repairer.Totals(1, 0, 0), List.of(), CHECK);
+      isOffline.set(true);
+      collector.begin();
+      var worker = collector.workers().getFirst();
+      Waiting.await(() -> worker.status().roundCount() > 0);
+      assertThat(worker.status().failure()).as("other workers report the index").isEmpty();
+
+      isOffline.set(false);
+      collector.save();
+
+      assertThat(collector.failureStatistics().repairCount()).isOne();
+    }
   }
 
   @Test
