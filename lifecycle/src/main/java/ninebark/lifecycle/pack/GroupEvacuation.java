@@ -56,7 +56,7 @@ public final class GroupEvacuation {
 
   /**
    * @param storageClass the class whose long-term code the remaining data gets
-   * @param onMoved receives the bytes of each batch that has moved
+   * @param onMoved receives the stored length of each extent that has moved
    */
   public GroupEvacuation(
       Index index,
@@ -108,7 +108,9 @@ public final class GroupEvacuation {
     Predicate<Extent> isLeaving = extent -> groups.contains(extent.group());
     LostSnapshotFiles.deleteRetiring(index, isLeaving);
     var target = Packs.Target.of(map.get().groups(transitions.kinds().get(storageClass)), false);
-    var packer = new Packer(index, stripes, target, throttle, _ -> {});
+    var packer =
+        new Packer(
+            index, stripes, target, throttle, blob -> onMoved.accept(blob.extent().storedLength()));
     boolean hasFound = false;
     var encoding = transitions.encoding();
     for (var group : groups) {
@@ -116,7 +118,7 @@ public final class GroupEvacuation {
       for (; !page.isEmpty(); page = stripesAfter(page.getLast())) {
         if (!encoding.equals(transitions.encoding())) {
           // These groups may be in use again, for example because a drain was cancelled.
-          flush(packer, isLeaving);
+          packer.flush(isLeaving);
           return true;
         }
         for (var found : Query.FindReferences.forAll(index, page)) {
@@ -125,18 +127,12 @@ public final class GroupEvacuation {
         }
         if (packer.sourceCount() >= Packer.MAX_SOURCES
             || packer.bytes() >= ReencodingBatch.MAX_BYTES) {
-          flush(packer, isLeaving);
+          packer.flush(isLeaving);
         }
       }
     }
-    flush(packer, isLeaving);
-    return hasFound;
-  }
-
-  private void flush(Packer packer, Predicate<Extent> isLeaving) throws IOException {
-    long bytes = packer.bytes();
     packer.flush(isLeaving);
-    onMoved.accept(bytes);
+    return hasFound;
   }
 
   /** Returns the next stripes of the same group. */

@@ -112,7 +112,8 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
     this.config = config;
     rewrittenBytes =
         Counter.builder("ninebark.reencoding.bytes")
-            .description("Length of the versions that were re-encoded")
+            .description(
+                "Bytes that were re-encoded, or moved out of placement groups with earlier codes")
             .register(meters);
     failures =
         Counter.builder("ninebark.reencoding.failures")

@@ -215,6 +215,28 @@ class LedgerWorkTest {
   }
 
   @Test
+  void an_evacuation_counts_the_bytes_that_have_moved_and_shared_bytes_once() throws IOException {
+    var store = new Store(1);
+    store.putAll(3);
+    var content = new Content.Striped(List.of(store.extent("new-0")));
+    var copy =
+        new NewObject(
+            new ETag("e"), LENGTH, "STANDARD", new AccountId("a"), List.of(), List.of(), content);
+    store.index.submit(
+        new Command.PutObject(
+            store.index.bucket().id(), new ObjectKey("copy"), copy, Precondition.NONE));
+    var leaving = Set.of(store.extent("new-0").group());
+    store.stripes.unreadable.add(store.extent("new-1").stripe());
+
+    assertThat(store.evacuation().walk(leaving)).isTrue();
+
+    assertThat(List.of("new-0", "new-1", "new-2", "copy"))
+        .map(store::isPacked)
+        .containsExactly(true, false, true, true);
+    assertThat(store.evacuatedBytes).isEqualTo(2L * store.extent("new-0").storedLength());
+  }
+
+  @Test
   void reencoding_and_compaction_read_the_same_rows_at_1_4_and_16_times_the_size()
       throws IOException {
     var reencoding = new ArrayList<Long>();

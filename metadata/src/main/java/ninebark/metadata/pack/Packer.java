@@ -57,6 +57,10 @@ public final class Packer {
   private final Set<Source> sources = new LinkedHashSet<>();
   private long bytes;
 
+  /**
+   * @param onMoved receives each extent that has moved into a pack, once for all rows that share it
+   *     there
+   */
   public Packer(
       Index index,
       Stripes stripes,
@@ -248,9 +252,11 @@ public final class Packer {
     var reply = index.submit(new Command.MoveStripes(copied.getFirst().partition, moves));
     if (reply instanceof Reply.MoveStripes.Moved moved) {
       var skipped = Set.copyOf(moved.skipped());
+      var reported = new HashSet<Extent>();
       IntStream.range(0, copied.size())
           .filter(i -> !skipped.contains(i))
           .mapToObj(copied::get)
+          .filter(source -> reported.add(source.extent))
           .forEach(this::reportMoved);
     } else {
       stripes.erase(moves.getFirst().to());
