@@ -1,16 +1,21 @@
 package ninebark.lifecycle.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.fixture.MemoryProvider;
+import ninebark.storagenode.provider.DamagedObjectException;
+import ninebark.storagenode.provider.ReadRefusedException;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -43,6 +48,22 @@ class ArchiveTest {
     // Each reader fetches 64 KiB, then 512 KiB, and then the rest. That last window reaches into
     // the ranges of the next reader, who moves it on, so each reader but the last may begin twice.
     assertThat(provider.requestCount).hasValueLessThanOrEqualTo(3 * (2 * readerCount - 1));
+  }
+
+  @Test
+  void an_object_is_not_called_damaged_if_the_provider_refuses_one_of_its_versions() {
+    var provider = new MemoryProvider();
+    provider.objects.put("name", new byte[2]);
+    provider.planted.put("name", List.of(new byte[1], new byte[1]));
+    AuthenticVersions.Attempt<String> attempt =
+        (_, length) -> {
+          throw length == 2
+              ? new ReadRefusedException("AccessDenied")
+              : new DamagedObjectException("name", "is planted");
+        };
+
+    assertThatThrownBy(() -> new AuthenticVersions(provider).read("name", 1, attempt))
+        .isInstanceOf(ReadRefusedException.class);
   }
 
   private static byte[] content(int seed) {

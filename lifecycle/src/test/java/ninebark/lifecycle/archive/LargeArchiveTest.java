@@ -200,6 +200,22 @@ class LargeArchiveTest {
         .containsExactly(3L);
   }
 
+  @Test
+  void a_large_object_that_cannot_be_read_is_named_and_retried_and_delays_no_other()
+      throws IOException {
+    var large = put("large", 10);
+    var small = put("small", 1);
+    stripes.unreadable.add(large.get(7).stripe());
+
+    var manifest = round();
+
+    assertThat(manifest.progress().get(bucket.value()).unreadable()).containsExactly("large");
+    assertHas(manifest, "small", small);
+
+    stripes.unreadable.clear();
+    assertHas(round(), "large", large);
+  }
+
   /** Returns the objects of an archive whose catalog needs several rounds for a full run. */
   private Map<String, List<Extent>> fill() throws IOException {
     var objects = new TreeMap<String, List<Extent>>();

@@ -1,10 +1,13 @@
 package ninebark.lifecycle.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.Random;
+import java.util.stream.LongStream;
 import ninebark.storagenode.StripeId;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,6 +52,27 @@ class PackSizesTest {
       assertThat(sizes.count()).isEqualTo(1_001_000);
       assertThat(sizes.totalBytes()).isEqualTo(999_999L * 1_000_000 / 2);
       assertThat(sizes.heapCapacity()).isLessThan(70_000);
+    }
+  }
+
+  /** An interrupt closes the file, which is the only failure that a test can cause. */
+  @Test
+  void a_table_whose_scratch_file_fails_says_so_and_keeps_its_entries() throws IOException {
+    try (var sizes = new PackSizes()) {
+      Thread.currentThread().interrupt();
+      try {
+        assertThatThrownBy(
+                () ->
+                    LongStream.range(0, 100_000)
+                        .forEach(number -> sizes.put(new StripeId(number, 0), 1)))
+            .isInstanceOf(UncheckedIOException.class)
+            .hasMessageContaining("temporary folder");
+      } finally {
+        assertThat(Thread.interrupted()).isTrue();
+      }
+
+      assertThat(sizes.totalBytes()).isPositive().isEqualTo(sizes.count());
+      assertThat(sizes.contains(new StripeId(sizes.count() - 1, 0))).isTrue();
     }
   }
 }

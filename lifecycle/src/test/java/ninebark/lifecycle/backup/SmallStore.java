@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -13,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import ninebark.erasure.Scheme;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException;
 import ninebark.lifecycle.archive.ArchiveSource;
@@ -38,10 +41,15 @@ import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.Extent;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.Stripes;
 import ninebark.storagenode.fixture.MemoryProvider;
 import ninebark.storagenode.fixture.MemoryStripes;
+import ninebark.storagenode.fixture.Waiting;
+import ninebark.storagenode.provider.Provider;
 import ninebark.storagenode.provider.ProviderAccess;
 
 /** A store in memory with short objects, a clock of its own, and a backup at a provider. */
@@ -61,7 +69,7 @@ final class SmallStore {
   final DataCipher cipher;
   final BackupState state;
   private final MemoryProvider provider;
-  private final MemoryStripes stripes = new MemoryStripes(1 << 20);
+  final MemoryStripes stripes = new MemoryStripes(1 << 20);
   private final MemoryRows rows;
   private final UUID id;
   private final Map<Instant, RestorePointId> written = new TreeMap<>();
@@ -113,11 +121,15 @@ final class SmallStore {
 
   /** Starts a new writer, which keeps its state through this connection to the index. */
   void restart(Index connection) {
+    restart(connection, provider);
+  }
+
+  void restart(Index connection, Provider to) {
     writer =
         new BackupWriter(
             new ArchiveSource(id, index, stripes, identities),
             new BackupState(connection, cipher),
-            provider);
+            to);
   }
 
   BucketId bucket() throws IOException {
@@ -137,6 +149,19 @@ final class SmallStore {
             new ObjectKey(key),
             new NewObject(etag, text.length(), storageClass, OWNER, List.of(), List.of(), content),
             Precondition.NONE));
+  }
+
+  /** Stores an object of zeros in one stripe, and returns that stripe. */
+  Extent putStriped(String key, int length) throws IOException {
+    try (var out = stripes.write(new StripeOwner(1, key, 1, 0), Scheme.rs(2, 1))) {
+      out.write(ByteBuffer.allocate(length));
+      var content = new Content.Striped(out.finish());
+      var object =
+          new NewObject(
+              new ETag("0".repeat(32)), length, "STANDARD", OWNER, List.of(), List.of(), content);
+      index.submit(new Command.PutObject(bucket(), new ObjectKey(key), object, Precondition.NONE));
+      return content.extents().getFirst();
+    }
   }
 
   /** Replaces the bytes of a key's newest version, and keeps all its metadata. */
@@ -229,12 +254,16 @@ final class SmallStore {
 
   /** Returns the operator's commands for this store's backup, without background work. */
   Backup commands() {
+    return commands(() -> true);
+  }
+
+  Backup commands(BooleanSupplier isBackgroundLeader) {
     return new Backup(
         new ArchiveSource(id, index, stripes, identities),
         cipher,
         (_, _, _) -> provider,
         () -> true,
-        () -> true,
+        isBackgroundLeader,
         () -> now,
         new SimpleMeterRegistry());
   }
@@ -353,9 +382,50 @@ final class SmallStore {
     return transcript.page(0);
   }
 
+  /** Restores the backup into a successor, and compares that with this store. */
+  Transcript.Page rehearse() throws IOException {
+    var successor = successor();
+    var temporary =
+        new Rehearsals.TemporaryStore() {
+          @Override
+          public Path folder() {
+            return Path.of("memory");
+          }
+
+          @Override
+          public Index index() {
+            return successor.index;
+          }
+
+          @Override
+          public Stripes stripes() {
+            return successor.stripes;
+          }
+
+          @Override
+          public StripeKind stripeKind() {
+            return StripeKind.of(Scheme.rs(2, 1));
+          }
+
+          @Override
+          public void close() {}
+        };
+    state.save(plan);
+    try (var rehearsals =
+        new Rehearsals(target(), (_, _, _) -> provider, (_, _) -> temporary, new Job())) {
+      rehearsals.start(new Rehearsals.Request(Optional.empty(), Optional.empty(), List.of()));
+      Waiting.await(() -> rehearsals.job().page(0).orElseThrow().isFinished());
+      return rehearsals.job().page(0).orElseThrow();
+    }
+  }
+
   private RestoreTarget target() {
+    return target(index);
+  }
+
+  RestoreTarget target(Index connection) {
     return new RestoreTarget(
-        index,
+        connection,
         stripes,
         cipher,
         _ -> Optional.of(StripeKind.of(Scheme.rs(2, 1))),

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import ninebark.erasure.Scheme;
+import ninebark.lifecycle.garbage.NearlyFullDisks;
 import ninebark.lifecycle.rules.LifecycleConfig;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
@@ -32,6 +33,7 @@ import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.fixture.FailingCalls;
 import ninebark.storagenode.fixture.MemoryStripes;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -126,6 +128,50 @@ class PackCompactorTest {
     var _ = compactor.runIfDue();
 
     assertThat(progress.isSearchDue()).isTrue();
+  }
+
+  @Test
+  void a_pack_that_cannot_be_written_fails_no_round_and_is_written_later() throws IOException {
+    deleteAndErase();
+    var before = contentOf("kept");
+    stripes.degrades = true;
+
+    var _ = compactor.runIfDue();
+
+    assertThat(contentOf("kept")).isEqualTo(before);
+
+    stripes.degrades = false;
+    progress.requestSearch();
+    var _ = compactor.runIfDue();
+
+    assertThat(contentOf("kept")).isNotEqualTo(before);
+  }
+
+  @Test
+  void uploads_do_not_wait_for_space_while_the_index_fails() throws IOException {
+    var _ = compactor.runIfDue();
+    FailingCalls.sweep(
+        calls -> {
+          // Only the choice of garbage uses snapshots and running reads.
+          var disks =
+              new NearlyFullDisks(
+                  () -> List.of(FULL),
+                  calls.of(Index.class, index),
+                  null,
+                  null,
+                  () -> true,
+                  progress);
+
+          assertThat(disks.isReclaiming()).isFalse();
+        });
+  }
+
+  private Content contentOf(String key) {
+    return index
+        .query(new Query.ReadObject(bucket, new ObjectKey(key)))
+        .hit()
+        .orElseThrow()
+        .content();
   }
 
   private ClusterMap map() {

@@ -219,6 +219,28 @@ class ReencodingWorkerTest {
   }
 
   @Test
+  void a_version_that_cannot_be_read_is_counted_and_the_others_continue() throws Exception {
+    index.submit(new Command.CreateBucket(new BucketName("one"), new AccountId("a"), "us-east-1"));
+    put("one", 1, "STANDARD", OLD);
+    put("one", 2, "STANDARD", OLD);
+    var found =
+        index
+            .query(new Query.ReadObject(bucket("one").id(), new ObjectKey("STANDARD1")))
+            .hit()
+            .orElseThrow();
+    ((Content.Striped) found.content())
+        .extents()
+        .forEach(extent -> stripes.unreadable.add(extent.stripe()));
+
+    reencodings().startClass("STANDARD");
+    runUntilDone();
+
+    assertThat(status().counts().failed()).isOne();
+    assertThat(schemeOf("one", 1, "STANDARD")).isEqualTo(OLD);
+    assertThat(schemeOf("one", 2, "STANDARD")).isEqualTo(NEW);
+  }
+
+  @Test
   void a_version_with_a_future_date_is_reencoded_once() throws Exception {
     index.submit(new Command.CreateBucket(new BucketName("one"), new AccountId("a"), "us-east-1"));
     now = now.plus(Duration.ofDays(2));

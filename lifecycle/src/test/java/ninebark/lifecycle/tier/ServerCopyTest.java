@@ -2,6 +2,7 @@ package ninebark.lifecycle.tier;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import ninebark.erasure.Scheme;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.ArchiveSource;
 import ninebark.lifecycle.archive.MemoryIdentities;
+import ninebark.lifecycle.backup.SecondWriterException;
 import ninebark.lifecycle.backup.Transcript;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
@@ -275,5 +277,23 @@ class ServerCopyTest {
 
     assertThat(copy.folder().empty()).isTrue();
     assertThat(packs()).isEqualTo(needed);
+  }
+
+  @Test
+  void a_store_that_a_copy_overtakes_between_two_uploads_pauses_its_tier() throws Exception {
+    var real = realStore();
+    var folder = real.folder();
+    now = now.plus(STEP);
+    boolean _ = folder.upload(new Semaphore(1));
+    var copy = real.startCopy();
+    copy.deleteObject();
+    var _ = copy.run(STEP);
+
+    now = now.plus(STEP);
+    real.deleteObject();
+
+    assertThatThrownBy(() -> folder.upload(new Semaphore(1)))
+        .isInstanceOf(SecondWriterException.class);
+    assertThat(real.tiers.require(TIER).isPaused()).isTrue();
   }
 }
