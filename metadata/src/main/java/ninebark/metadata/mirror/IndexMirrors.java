@@ -1,7 +1,6 @@
 package ninebark.metadata.mirror;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -895,12 +894,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   public void require(long index, ByteBuffer content) throws IOException {
     add(index, content);
     for (var mirror : mirrors) {
-      try {
-        mirror.await(index, mirrorTimeout);
-      } catch (InterruptedIOException stopping) {
-        throw stopping;
-      } catch (IOException unusable) {
-        awaitRemoval(mirror, Failures.describe(unusable));
+      var unusable = mirror.tryAwait(index, mirrorTimeout);
+      if (unusable.isPresent()) {
+        awaitRemoval(mirror, Failures.describe(unusable.get()));
       }
     }
     witnesses.requireInUse();
@@ -1032,9 +1028,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     if (!Files.isDirectory(checkpoints())) {
       PinnedFolder.createDirectories(checkpoints());
     }
-    Stream.concat(mirrors.stream(), joining.stream())
-        .forEach(
-            mirror -> mirror.copyBaseIfDue(rows, checkpoints().resolve(mirror.disk().toString())));
+    for (var mirror : Stream.concat(mirrors.stream(), joining.stream()).toList()) {
+      mirror.copyBaseIfDue(rows, checkpoints().resolve(mirror.disk().toString()));
+    }
     return (isStarting || mirrors.isEmpty()) && (!joining.isEmpty() || witnesses.isWriting())
         ? FIRST_POLL_INTERVAL
         : POLL_INTERVAL;
@@ -1120,13 +1116,10 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   }
 
   private void admit(Mirror mirror) throws IOException {
-    try {
-      // Most entries are fsynced before the lock stops further ones.
-      mirror.await(lastAdded(), mirrorTimeout);
-    } catch (InterruptedIOException stopping) {
-      throw stopping;
-    } catch (IOException unusable) {
-      LOG.warn("disk {} gets no mirror of the index", mirror.disk(), unusable);
+    // Most entries are fsynced before the lock stops further ones.
+    var unusable = mirror.tryAwait(lastAdded(), mirrorTimeout);
+    if (unusable.isPresent()) {
+      LOG.warn("disk {} gets no mirror of the index", mirror.disk(), unusable.get());
       drop(mirror);
       return;
     }

@@ -272,21 +272,31 @@ final class Mirror implements AutoCloseable {
     notifyAll();
   }
 
-  /**
-   * Waits until an entry is written; an exception means that the mirror is unusable. Time in which
-   * the process itself was paused does not count.
-   */
+  /** Waits until an entry is written, and fails if the mirror is unusable. */
   void await(long index, Duration timeout) throws IOException {
+    var unusable = tryAwait(index, timeout);
+    if (unusable.isPresent()) {
+      throw unusable.get();
+    }
+  }
+
+  /**
+   * Waits until an entry is written. Time in which the process itself was paused does not count.
+   *
+   * @return the reason why the mirror is unusable; empty if it has the entry
+   */
+  Optional<IOException> tryAwait(long index, Duration timeout) throws InterruptedIOException {
     if (written >= index) {
-      return;
+      return Optional.empty();
     }
     synchronized (this) {
       for (long waited = 0; written < index; ) {
         if (failure.isPresent() || closed) {
-          throw new IOException("it cannot be written", failure.orElse(null));
+          return Optional.of(new IOException("it cannot be written", failure.orElse(null)));
         }
         if (waited >= timeout.toMillis()) {
-          throw new IOException("its device has not responded for " + timeout.toSeconds() + " s");
+          return Optional.of(
+              new IOException("its device has not responded for " + timeout.toSeconds() + " s"));
         }
         long start = System.nanoTime();
         try {
@@ -297,6 +307,7 @@ final class Mirror implements AutoCloseable {
         waited += Math.min(WAIT_MILLIS, (System.nanoTime() - start) / 1_000_000);
       }
     }
+    return Optional.empty();
   }
 
   Optional<IOException> failure() {
@@ -321,7 +332,7 @@ final class Mirror implements AutoCloseable {
   }
 
   /** Copies the rows in the background if the mirror has no base, a long log, or mostly garbage. */
-  void copyBaseIfDue(MirroredRows rows, Path checkpoint) {
+  void copyBaseIfDue(MirroredRows rows, Path checkpoint) throws IOException {
     long bytes = rows.tableBytes().orElseGet(coveredBytes::get);
     long covered = coveredBytes.accumulateAndGet(bytes, Math::max);
     // A base is named by its last entry, so a new base needs a newer entry.

@@ -23,5 +23,5 @@ public interface MirroredRows {
    * Returns the length of the tables that a copy would have now; empty while the rows are replaced
    * or closed. It waits for no device.
    */
-  Optional<Long> tableBytes();
+  Optional<Long> tableBytes() throws IOException;
 }

@@ -82,15 +82,12 @@ final class RocksCursor implements Cursor {
 
     /** Returns true if the last move has met too many deleted rows. */
     boolean hasGivenUp() {
-      try {
-        iterator.status();
-        return false;
-      } catch (RocksDBException e) {
-        if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete) {
-          return true;
-        }
-        throw RocksRowStore.unreadable(e);
+      var failure = failure();
+      var code = failure.map(RocksDBException::getStatus).map(Status::getCode);
+      if (failure.isPresent() && !code.equals(Optional.of(Status.Code.Incomplete))) {
+        throw RocksRowStore.unreadable(failure.get());
       }
+      return failure.isPresent();
     }
 
     /** Moves to a row that exists, for which nothing has to be skipped. */
@@ -100,10 +97,19 @@ final class RocksCursor implements Cursor {
     }
 
     void requireSuccess() {
+      var failure = failure();
+      if (failure.isPresent()) {
+        throw RocksRowStore.unreadable(failure.get());
+      }
+    }
+
+    /** Returns the reason why the last move has failed. */
+    private Optional<RocksDBException> failure() {
       try {
         iterator.status();
+        return Optional.empty();
       } catch (RocksDBException e) {
-        throw RocksRowStore.unreadable(e);
+        return Optional.of(e);
       }
     }
 

@@ -205,6 +205,18 @@ public final class RocksRowStore implements AutoCloseable {
     }
   }
 
+  private interface Call<T> {
+    T run() throws IOException, RocksDBException;
+  }
+
+  private static <T> T call(String whatFails, Call<T> call) throws IOException {
+    try {
+      return call.run();
+    } catch (RocksDBException e) {
+      throw failure(whatFails, e);
+    }
+  }
+
   /** Distinguishes damaged or missing files from all other failures. */
   private static IOException failure(String what, RocksDBException e) {
     boolean damaged = e.getStatus() != null && e.getStatus().getCode() == Status.Code.Corruption;
@@ -443,11 +455,8 @@ public final class RocksRowStore implements AutoCloseable {
    * @return true if files are being rewritten; the next call should then follow soon, to end that
    */
   public boolean collectGarbage(long spareBytes) throws IOException {
-    try {
-      return blobs.collectGarbage(spareBytes);
-    } catch (RocksDBException e) {
-      throw failure("cannot reclaim the space of deleted bodies", e);
-    }
+    return call(
+        "cannot reclaim the space of deleted bodies", () -> blobs.collectGarbage(spareBytes));
   }
 
   /** Returns the length of the current tables and blob files, without any I/O. */
@@ -485,11 +494,7 @@ public final class RocksRowStore implements AutoCloseable {
   }
 
   private long property(ColumnFamilyHandle family, String name) throws IOException {
-    try {
-      return db.getLongProperty(family, name);
-    } catch (RocksDBException e) {
-      throw failure("cannot measure the rows of the index", e);
-    }
+    return call("cannot measure the rows of the index", () -> db.getLongProperty(family, name));
   }
 
   /**
@@ -552,11 +557,13 @@ public final class RocksRowStore implements AutoCloseable {
    * @param folder a new folder in an existing one that nothing else uses
    */
   public void checkpointToInspect(Path folder) throws IOException {
-    try {
-      writeCheckpoint(folder);
-    } catch (RocksDBException e) {
-      throw failure("cannot copy the rows of the index to inspect them", e);
-    }
+    var _ =
+        call(
+            "cannot copy the rows of the index to inspect them",
+            () -> {
+              writeCheckpoint(folder);
+              return folder;
+            });
   }
 
   @Override

@@ -958,7 +958,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   @Override
-  public boolean hasShrunkFrom(long tableBytes) {
+  public boolean hasShrunkFrom(long tableBytes) throws IOException {
     return TableFiles.isMostlyGarbage(tableBytes, rows.tableBytes().orElse(tableBytes));
   }
 

@@ -571,15 +571,13 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
   }
 
   @Override
-  public Optional<Long> tableBytes() {
+  public Optional<Long> tableBytes() throws IOException {
     long stamp = lock.tryReadLock();
     if (stamp == 0) {
       return Optional.empty();
     }
     try {
       return closed ? Optional.empty() : Optional.of(store.tableBytes());
-    } catch (IOException failure) {
-      throw new UncheckedIOException(failure);
     } finally {
       lock.unlockRead(stamp);
     }
