@@ -25,6 +25,7 @@ import ninebark.metadata.snapshot.SnapshotReader;
 import ninebark.metadata.state.PartitionState;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
 
@@ -154,11 +155,13 @@ final class RestoredSnapshots {
     }
   }
 
+  /** A shortage ends the recovery instead, because an older snapshot would lose changes for it. */
   private void skip(CompleteContent manifest, IOException failure) throws IOException {
     if (Thread.currentThread().isInterrupted()) {
       throw failure;
     }
-    unusable.put(manifest.key(), manifest.key() + ": " + Failures.describe(failure));
+    var damage = Damage.orRethrow(failure);
+    unusable.put(manifest.key(), manifest.key() + ": " + Failures.describe(damage));
   }
 
   private IOException noSnapshot() {

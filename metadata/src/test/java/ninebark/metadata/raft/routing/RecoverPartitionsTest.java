@@ -1,6 +1,7 @@
 package ninebark.metadata.raft.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -76,6 +77,7 @@ import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.Stripes;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.ComputedDisk;
@@ -275,6 +277,10 @@ class RecoverPartitionsTest {
   }
 
   private IndexRecovery recovery(Collection<? extends ShardDisk> from) {
+    return recovery(from, stripes);
+  }
+
+  private IndexRecovery recovery(Collection<? extends ShardDisk> from, Stripes through) {
     var access =
         new IndexRecovery.DiskAccess() {
           @Override
@@ -293,7 +299,7 @@ class RecoverPartitionsTest {
         CLUSTER,
         access,
         CIPHER,
-        _ -> stripes,
+        _ -> through,
         memory,
         IndexLimits.DEFAULT,
         _ -> {});
@@ -738,11 +744,13 @@ class RecoverPartitionsTest {
     assertThat(folder.resolve("work")).doesNotExist();
   }
 
-  @Test
-  void a_recovery_names_the_unreadable_snapshot_of_any_partition() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"manifests/", "partitions/1/manifests/"})
+  void a_recovery_names_the_unreadable_snapshot_of_any_partition(String manifests)
+      throws Exception {
     index.submit(small("i", "small"));
     snapshot(second);
-    var newest = "partitions/1/manifests/" + "9".repeat(15);
+    var newest = manifests + "9".repeat(15);
     var owner = new StripeOwner(SnapshotNames.OWNER_BUCKET, newest, ++serial, 0);
     try (var writer = stripes.write(owner, SCHEME)) {
       writer.write(ByteBuffer.allocate(LENGTH));
@@ -753,6 +761,61 @@ class RecoverPartitionsTest {
     try (var recovered = recover()) {
       assertThat(objects(recovered)).containsExactly("i small");
       assertThat(result.skippedSnapshots()).singleElement().asString().startsWith(newest);
+    }
+  }
+
+  /** Lets a listener see each call to an object, and to the packs that the object returns. */
+  private static <T> T observed(Class<T> type, T real, RequestListener listener) {
+    InvocationHandler handler =
+        (_, method, arguments) -> {
+          listener.before(method.getName());
+          var result = method.invoke(real, arguments);
+          return result instanceof Packs packs ? observed(Packs.class, packs, listener) : result;
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+  }
+
+  /** Returns the stripes, of which only the first call to a method fails. */
+  private Stripes failingOnce(String failing, String message) {
+    var hasFailed = new AtomicBoolean();
+    return observed(
+        Stripes.class,
+        stripes,
+        method -> {
+          if (method.equals(failing) && !hasFailed.getAndSet(true)) {
+            throw new IOException(message);
+          }
+        });
+  }
+
+  @Test
+  void a_shortage_does_not_make_a_recovery_fall_back_to_an_older_snapshot() throws Exception {
+    index.submit(small("a", "only in the newest snapshot"));
+    snapshot(first);
+    var recovery = recovery(disks.all(), failingOnce("read", "No space left on device"));
+
+    assertThatIOException()
+        .isThrownBy(() -> recovery.recover(folder.resolve("index")))
+        .withMessageContaining("No space left");
+
+    try (var recovered = recover()) {
+      assertThat(objects(recovered)).containsExactly("a only in the newest snapshot");
+    }
+  }
+
+  @Test
+  void a_pack_whose_table_cannot_be_read_is_counted_and_the_next_recovery_reads_it_again()
+      throws Exception {
+    var blobs = putLarge("packed", "new").extents();
+    var _ = stripes.packs().write(blobs, Packs.Target.of(map.groups(), false), Packs.Throttle.NONE);
+    stripes.erase(blobs);
+
+    var rehearsal = recovery(disks.all(), failingOnce("blobs", "unplugged")).dryRun();
+
+    assertThat(rehearsal.restored()).isEmpty();
+    assertThat(rehearsal.unreadableHeaderCount()).isOne();
+    try (var recovered = recover()) {
+      assertThat(objects(recovered)).containsExactly("packed new");
     }
   }
 
