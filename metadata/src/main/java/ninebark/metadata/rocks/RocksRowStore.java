@@ -468,9 +468,15 @@ public final class RocksRowStore implements AutoCloseable {
     return sum;
   }
 
-  /** Cancels a running {@link #shrink} and all later ones. Threads: any. */
+  /**
+   * Cancels a running {@link #shrink} and all later ones. Threads: any, even after {@link #close}.
+   */
   public void stopShrinking() {
-    shrinking.setCanceled(true);
+    synchronized (shrinking) {
+      if (shrinking.isOwningHandle()) {
+        shrinking.setCanceled(true);
+      }
+    }
   }
 
   /**
@@ -571,7 +577,9 @@ public final class RocksRowStore implements AutoCloseable {
     live.awaitTask();
     families.values().forEach(ColumnFamilyHandle::close);
     db.close();
-    closeAll(owned);
+    synchronized (shrinking) {
+      closeAll(owned);
+    }
   }
 
   private static void closeAll(List<AutoCloseable> resources) {

@@ -113,6 +113,9 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
   private volatile RocksRowStore store;
   private volatile boolean closed;
 
+  /** False from the beginning of a replacement until it has succeeded. Guarded by the lock. */
+  private boolean hasStore = true;
+
   /**
    * Checksums of all tables of one RocksDB.
    *
@@ -640,17 +643,26 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
     Folders.fsync(folder.path());
   }
 
-  /** Replaces these rows by the snapshot that was kept. Threads: the updater's. */
+  /**
+   * Replaces these rows by the snapshot that was kept. A failure leaves them closed, and the next
+   * start finishes the installation. Threads: the updater's.
+   */
   public void replace() throws IOException {
     long stamp = lock.writeLock();
     try {
       buckets.beginChange();
+      hasStore = false;
       store.close();
       swapIn(folder, memory);
       store = RocksRowStore.open(folder.rows(), memory).borrowingFrom(folder.reserve());
       readBounds();
       buckets.endChange();
+      hasStore = true;
     } finally {
+      if (!hasStore) {
+        // RocksDB would crash the process if its closed database were used.
+        closed = true;
+      }
       lock.unlockWrite(stamp);
     }
 
@@ -684,7 +696,9 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
       throw Interruptibly.failure("interrupted while closing the index");
     }
     try (var closing = store) {
-      closing.flush();
+      if (hasStore) {
+        closing.flush();
+      }
     } finally {
       lock.unlockWrite(stamp);
     }
