@@ -374,8 +374,18 @@ final class Partitions implements IndexInspector, AutoCloseable {
       isClosed = true;
     }
     trimLoop.close();
+    // A replica that cannot flush its rows must not keep the others running.
+    var failures = new ArrayList<IOException>();
     for (var each : replicas.values()) {
-      each.close();
+      try {
+        each.close();
+      } catch (IOException failure) {
+        failures.add(failure);
+      }
+    }
+    if (!failures.isEmpty()) {
+      failures.stream().skip(1).forEach(failures.getFirst()::addSuppressed);
+      throw failures.getFirst();
     }
   }
 }

@@ -432,7 +432,10 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       try {
         partitions.startAll(new IndexServer(mode, this, options));
       } catch (IOException | RuntimeException e) {
-        partitions.close();
+        // The caller closes the replica and the rows, which nothing may use afterwards.
+        closed = true;
+        metrics.close();
+        stopWork();
         throw e;
       }
       replica.serve(Kind.INVITATION, partitions::accept);
@@ -1023,15 +1026,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     batcher.close(Duration.ZERO);
   }
 
-  /** Completes the queued commands, flushes the rows and unlocks the folder. */
-  @Override
-  public void close() throws IOException {
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      closed = true;
-    }
+  /** Ends the background work, the queue of commands, and the data partitions. */
+  private void stopWork() throws IOException {
     featureGate.close();
     divergence.close();
     rows.stopShrinking();
@@ -1042,12 +1038,23 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     if (role instanceof Voter voter) {
       voter.peers().voters().close();
     }
-    // A failed device must not keep the other parts open.
-    try {
-      if (role instanceof RootPartition root) {
-        root.partitions().close();
+    if (role instanceof RootPartition root) {
+      root.partitions().close();
+    }
+  }
+
+  /** Completes the queued commands, flushes the rows and unlocks the folder. */
+  @Override
+  public void close() throws IOException {
+    synchronized (this) {
+      if (closed) {
+        return;
       }
-      replica.close();
+      closed = true;
+    }
+    // A failed device must not keep the other parts open.
+    try (replica) {
+      stopWork();
     } finally {
       mirrors().ifPresent(IndexMirrors::end);
       options.mirrors().ifPresent(MemberMirrors::end);

@@ -381,8 +381,7 @@ final class RaftReplica implements AutoCloseable {
             settings,
             server.getDivision(id),
             service);
-    replica.serveOthers();
-    fsyncNew(folder);
+    replica.finishStart(folder);
     return replica;
   }
 
