@@ -54,6 +54,8 @@ import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -883,5 +885,53 @@ class IndexMirrorsTest {
           });
     }
     assertThat(copyCount).hasValue(1);
+  }
+
+  @Test
+  void a_member_gives_up_a_mirror_that_has_entries_beyond_its_log() throws Exception {
+    var _ = stoppedMirror();
+    var mirrors = IndexMirrors.ofMember(home(), disks(), memory);
+    assertThat(mirrors.hasMirrors()).isTrue();
+
+    mirrors.beginInGroup(this::disks, () -> false, -3, -3, Duration.ofMinutes(1));
+    mirrors.end();
+
+    assertThat(IndexMirrors.ofMember(home(), disks(), memory).hasMirrors()).isFalse();
+  }
+
+  @Test
+  void a_damaged_mirror_is_given_up_even_if_it_cannot_be_deleted() throws Exception {
+    var mirrorFolder = stoppedMirror();
+    try (var mirror = continued(mirrorFolder)) {
+      var log = MirrorLog.files(mirrorFolder).getFirst();
+      Files.delete(log);
+      Files.createDirectories(log.resolve("obstacle"));
+
+      mirror.scrub(memory);
+
+      assertThat(mirror.failure()).isPresent();
+      assertThat(mirror.tryAwait(Long.MAX_VALUE, Duration.ofMinutes(1))).isPresent();
+    }
+  }
+
+  /** The scrub reads links to the tables, and no table can be linked from another file system. */
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /dev/shm")
+  void the_scrub_does_not_take_a_lack_of_hard_links_for_damage() throws Exception {
+    var mirrorFolder = stoppedMirror();
+    var base = Mirror.requireBase(mirrorFolder);
+    var elsewhere = Files.createTempDirectory(Path.of("/dev/shm"), "ninebark");
+    try {
+      copy(base, elsewhere);
+      Folders.delete(base);
+      Files.createSymbolicLink(base, elsewhere);
+      try (var mirror = continued(mirrorFolder)) {
+        mirror.scrub(memory);
+
+        assertThat(mirror.failure()).isEmpty();
+      }
+    } finally {
+      Folders.delete(elsewhere);
+    }
   }
 }

@@ -1,6 +1,7 @@
 package ninebark.metadata.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchIOException;
 
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -20,9 +21,13 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
 import ninebark.metadata.Reply;
+import ninebark.metadata.UploadId;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.rows.RecoveryRecordFormat;
+import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.WrongKeyException;
 import ninebark.storagenode.fixture.MemoryStripes;
 import org.junit.jupiter.api.Test;
 
@@ -64,8 +69,40 @@ class CommandReplayTest {
     assertThat(account.use()).isEqualTo(new Query.Count(1, 9));
   }
 
+  /** Without the key of its client, the digest of a part cannot show that no attempts are mixed. */
+  @Test
+  void an_uncertain_part_that_cannot_be_decrypted_is_refused_and_does_not_end_the_replay()
+      throws Exception {
+    var key = new ObjectKey("key");
+    var upload = new UploadId("0".repeat(32));
+    var create =
+        new Command.CreateUpload(
+            bucket.id(), key, upload, 7, "STANDARD", OWNER, List.of(), Optional.empty());
+    var part =
+        new Command.PutPart(
+            bucket.id(),
+            key,
+            upload,
+            1,
+            new ETag("e"),
+            9,
+            List.of(),
+            new Content.Inline(new byte[0]));
+    var wrongKey =
+        catchIOException(
+            () -> new DataCipher(new byte[32]).decrypt(new StripeOwner(1, "A".repeat(100), 7, 0)));
+    assertThat(wrongKey).isInstanceOf(WrongKeyException.class);
+    stripes.readFailure = Optional.of(wrongKey);
+
+    var replay = replay(RecoveryRecordFormat.encode(bucket, create, part), true);
+
+    assertThat(replay.restored()).isEmpty();
+    assertThat(replay.refused()).singleElement().asString().contains("uploaded several times");
+    assertThat(stripes.openReaders).hasValue(0);
+  }
+
   private void replayOneObject() throws Exception {
-    var owner = new StripeOwner(bucket.id().value(), "key", 7, 0);
+
     var put =
         new Command.PutObject(
             bucket.id(),
@@ -79,6 +116,15 @@ class CommandReplayTest {
                 List.of(),
                 new Content.Inline(new byte[0])),
             Precondition.NONE);
+    var replay = replay(RecoveryRecordFormat.encode(bucket, put), false);
+    assertThat(replay.refused()).isEmpty();
+    assertThat(replay.restored()).hasSize(1);
+  }
+
+  /** Replays a content of nine bytes. */
+  private CommandReplay replay(RecoveryRecord recoveryRecord, boolean isUncertain)
+      throws Exception {
+    var owner = new StripeOwner(bucket.id().value(), "key", 7, 0);
     try (var writer = stripes.write(owner, Scheme.rs(6, 2))) {
       writer.write(ByteBuffer.wrap(new byte[9]));
       var extents = writer.finish();
@@ -88,13 +134,12 @@ class CommandReplayTest {
               bucket.id().value(),
               "key",
               extents,
-              RecoveryRecordFormat.encode(bucket, put),
+              recoveryRecord,
               extents.getFirst().stripe().createdMillis(),
-              false),
+              isUncertain),
           (_, _) -> Optional.empty());
       replay.finish();
-      assertThat(replay.refused()).isEmpty();
-      assertThat(replay.restored()).hasSize(1);
+      return replay;
     }
   }
 }

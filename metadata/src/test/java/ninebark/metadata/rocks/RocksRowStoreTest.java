@@ -2,6 +2,7 @@ package ninebark.metadata.rocks;
 
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
@@ -19,6 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import ninebark.metadata.DamagedIndexException;
+import ninebark.metadata.fixture.DamagedTables;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.state.Draft;
 import ninebark.storagenode.file.Reserve;
@@ -324,6 +326,58 @@ class RocksRowStoreTest {
   private static Set<String> names(Path rows) throws IOException {
     try (var files = Files.list(rows)) {
       return files.map(file -> file.getFileName().toString()).collect(toSet());
+    }
+  }
+
+  private Path withDamaged(Family family, RocksMemory memory) throws Exception {
+    var rows = folder.resolve("rows");
+    try (var store = RocksRowStore.open(rows, memory)) {
+      var changes = new Draft(store.live());
+      changes.put(family, KEY, KEY);
+      store.write(changes, new AppliedPosition(1, 1));
+      store.flush();
+    }
+    DamagedTables.damageNewest(rows, family);
+    return rows;
+  }
+
+  @Test
+  void rows_with_an_unreadable_position_are_damaged_and_are_not_left_locked() throws Exception {
+    try (var memory = new RocksMemory(8 << 20)) {
+      var rows = withDamaged(Family.SYSTEM, memory);
+
+      for (int attempt = 0; attempt < 2; attempt++) {
+        assertThatThrownBy(() -> RocksRowStore.open(rows, memory))
+            .isInstanceOf(DamagedIndexException.class)
+            .hasMessageContaining("cannot read the rows");
+      }
+    }
+  }
+
+  @Test
+  void a_damaged_table_does_not_look_like_the_end_of_a_scan() throws Exception {
+    try (var memory = new RocksMemory(8 << 20);
+        var store = RocksRowStore.open(withDamaged(Family.OBJECTS, memory), memory)) {
+      assertThatThrownBy(() -> store.live().all(Family.OBJECTS, KEY))
+          .hasCauseInstanceOf(DamagedIndexException.class);
+      assertThatThrownBy(() -> store.live().last(Family.OBJECTS, KEY, KEY_BEFORE_ALL))
+          .hasCauseInstanceOf(DamagedIndexException.class);
+    }
+  }
+
+  @Test
+  void a_copy_into_a_missing_folder_fails_and_only_an_inspection_takes_a_missing_file_for_damage()
+      throws Exception {
+    var target = folder.resolve("missing/copy");
+    try (var memory = new RocksMemory(8 << 20);
+        var store = RocksRowStore.open(folder.resolve("rows"), memory)) {
+      assertThatIOException()
+          .isThrownBy(() -> store.checkpoint(target))
+          .isNotInstanceOf(DamagedIndexException.class)
+          .withMessageContaining("cannot copy the rows of the index to " + target);
+      assertThatThrownBy(() -> store.checkpointToInspect(target))
+          .isInstanceOf(DamagedIndexException.class);
+      assertThat(target.getParent()).doesNotExist();
     }
   }
 }

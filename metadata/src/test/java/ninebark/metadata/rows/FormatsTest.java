@@ -3,6 +3,7 @@ package ninebark.metadata.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.dynatrace.hash4j.hashing.Hashing;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -240,6 +241,26 @@ class FormatsTest {
     }
     assertThatThrownBy(() -> EntryFormat.decode(Arrays.copyOf(entry, entry.length - 1)))
         .isInstanceOf(DamagedRowException.class);
+  }
+
+  @Test
+  void an_entry_with_a_valid_digest_is_refused_if_a_command_or_its_time_is_malformed() {
+    var envelope = new EntryFormat.Envelope(SUBMITTER, 5, 4, 0);
+    var withoutCommand = EntryFormat.encode(envelope, List.of(new byte[0]));
+    var withoutTime = entry();
+    withoutTime[4] = 3;
+    int sealed = withoutTime.length - 16;
+    var digest = Hashing.xxh3_128().hashBytesTo128Bits(withoutTime, 0, sealed);
+    ByteBuffer.wrap(withoutTime, sealed, 16)
+        .putLong(digest.getMostSignificantBits())
+        .putLong(digest.getLeastSignificantBits());
+
+    assertThatThrownBy(() -> EntryFormat.decode(withoutCommand))
+        .isInstanceOf(DamagedRowException.class)
+        .hasMessageContaining("command: cannot be decoded");
+    assertThatThrownBy(() -> EntryFormat.decode(withoutTime))
+        .isInstanceOf(DamagedRowException.class)
+        .hasMessageContaining("its time is malformed");
   }
 
   @Test

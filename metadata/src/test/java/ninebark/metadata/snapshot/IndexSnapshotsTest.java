@@ -556,6 +556,22 @@ class IndexSnapshotsTest {
     }
   }
 
+  @Test
+  void an_unreadable_manifest_does_not_prevent_the_next_snapshot() throws Exception {
+    var replica = new LinkedTables();
+    replica.add(1, 1);
+    var _ = snapshotsOf(replica).take();
+    var bucket = new SnapshotBucket(index, storage());
+    stripes.erase(newestManifest(bucket));
+
+    var _ = snapshotsOf(replica).take();
+
+    var reader = new SnapshotReader(stripes);
+    reader.restore(reader.manifest(newestManifest(bucket), "newest"), folder.resolve("restored"));
+    assertThat(folder.resolve("restored/000001.sst"))
+        .hasSameBinaryContentAs(replica.tables.getFirst());
+  }
+
   private List<Extent> newestManifest(SnapshotBucket bucket) throws IOException {
     var key = new ObjectKey(bucket.keys(bucket.bucket(), SnapshotNames.manifests(0)).getLast());
     var found = index.query(new Query.ReadObject(bucket.bucket().id(), key)).hit().orElseThrow();

@@ -1,13 +1,17 @@
 package ninebark.metadata.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import ninebark.erasure.checksum.Crc;
 import ninebark.metadata.snapshot.Snapshot.StoredFile;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
@@ -68,5 +72,15 @@ class SnapshotFormatTest {
     newer[4] = 2;
     assertThatThrownBy(() -> SnapshotFormat.decode(newer, "manifests/9"))
         .hasMessageContaining("manifests/9: has version 2");
+  }
+
+  @Test
+  void a_manifest_with_a_valid_checksum_but_too_few_fields_is_refused_by_its_name() {
+    var head = Arrays.copyOf(SnapshotFormat.encode(SNAPSHOT), 10);
+    var sealed = ByteBuffer.allocate(18).put(head).putLong(Crc.CRC64NVME.of(head)).array();
+
+    assertThatIOException()
+        .isThrownBy(() -> SnapshotFormat.decode(sealed, "manifests/9"))
+        .withMessageContaining("manifests/9: cannot be decoded");
   }
 }

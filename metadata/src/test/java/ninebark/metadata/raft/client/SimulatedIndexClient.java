@@ -40,7 +40,7 @@ public final class SimulatedIndexClient implements PartitionClient {
   }
 
   /** Only changes of voters need Ratis' own client. */
-  private static final RaftClient UNUSED =
+  static final RaftClient UNUSED =
       (RaftClient)
           Proxy.newProxyInstance(
               RaftClient.class.getClassLoader(),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -15,10 +16,19 @@ import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
 import ninebark.metadata.StoreTooOldException;
 import ninebark.metadata.Upgrade;
+import ninebark.metadata.fixture.DamagedTables;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.rocks.AppliedPosition;
+import ninebark.metadata.rocks.RocksRowStore;
+import ninebark.metadata.rows.Family;
+import ninebark.metadata.rows.RowKeys;
+import ninebark.metadata.state.Draft;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class OldIndexCheckTest {
   private static final Optional<Ledger.Status> OFFLINE = Optional.empty();
@@ -61,5 +71,26 @@ class OldIndexCheckTest {
         .isInstanceOf(StoreTooOldException.class);
 
     assertThatThrownBy(() -> start(OFFLINE)).hasMessage("a partition is offline");
+  }
+
+  @Test
+  void damaged_rows_are_left_to_the_repair_instead_of_being_called_too_old(@TempDir Path folder)
+      throws Exception {
+    var rows = IndexFolder.rows(folder);
+    IndexFolder.open(folder, "r1", UUID.randomUUID()).close();
+    try (var memory = new RocksMemory(8 << 20);
+        var store = RocksRowStore.open(rows, memory)) {
+      var changes = new Draft(store.live());
+      changes.put(Family.SYSTEM, RowKeys.MAP, new byte[1]);
+      store.write(changes, new AppliedPosition(1, 1));
+      store.flush();
+    }
+    assertThatThrownBy(() -> OldIndexCheck.checkFiles(folder))
+        .isInstanceOf(StoreTooOldException.class);
+
+    DamagedTables.damageNewest(rows, Family.SYSTEM);
+    assertThatCode(() -> OldIndexCheck.checkFiles(folder)).doesNotThrowAnyException();
+    Files.delete(rows.resolve("CURRENT"));
+    assertThatCode(() -> OldIndexCheck.checkFiles(folder)).doesNotThrowAnyException();
   }
 }

@@ -7,6 +7,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +35,24 @@ class DrivePositionsTest {
     var renewed = Files.readString(file);
     load();
     assertThat(file).content().startsWith("ninebark-drive-positions").isEqualTo(renewed);
+  }
+
+  @Test
+  void positions_that_a_drive_has_refused_are_written_again() throws IOException {
+    Files.createFile(disk.resolve("identity"));
+    var group = UUID.randomUUID();
+    var positions = new DrivePositions(() -> List.of(disk), _ -> true);
+    positions.load(home);
+    var obstacle = Files.createDirectory(disk.resolve(FILE + ".new"));
+    positions.advance(group, 7);
+    positions.finish(Deadline.after(Waiting.TIMEOUT));
+
+    Files.delete(obstacle);
+    positions.finish(Deadline.after(Waiting.TIMEOUT));
+
+    var restarted = new DrivePositions(() -> List.of(disk), _ -> true);
+    restarted.load(home);
+    assertThat(restarted.commitIndex(group)).contains(7L);
   }
 
   private void load() throws IOException {

@@ -1,6 +1,7 @@
 package ninebark.metadata.raft.revert;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.util.UUID;
 import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.client.IndexVoters;
+import ninebark.storagenode.shard.RocksMemory;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +59,30 @@ class ReplicaResyncTest {
 
       assertThat(ReplicaResync.isNewcomerTo(folder, TermIndex.valueOf(5, 100))).isTrue();
       assertThat(ReplicaResync.isNewcomerTo(folder, TermIndex.valueOf(5, 99))).isFalse();
+    }
+  }
+
+  @Test
+  void a_replica_that_cannot_tell_when_it_joined_assumes_that_it_may_have_applied_each_entry()
+      throws IOException {
+    var joined = path.resolve("joined");
+    ChecksummedText.write(joined, "ninebark-joined 1\nindex 100\n");
+    assertThat(ReplicaResync.precedesJoin(path, 101)).isFalse();
+
+    Files.writeString(joined, "damaged");
+
+    assertThat(ReplicaResync.precedesJoin(path, 101)).isTrue();
+  }
+
+  @Test
+  void a_kept_replica_with_a_gap_in_its_log_is_refused_and_is_not_left_locked() throws IOException {
+    Files.createFile(CommitFile.path(path));
+    Files.createFile(path.resolve("log_5-6"));
+    try (var memory = new RocksMemory(8 << 20)) {
+      for (int attempt = 0; attempt < 2; attempt++) {
+        assertThatThrownBy(() -> KeptReplicas.open(path, memory))
+            .hasMessageContaining("entry 0 is missing");
+      }
     }
   }
 }

@@ -1675,6 +1675,19 @@ class PartitionedIndexTest {
   }
 
   @Test
+  void an_idle_gateway_finishes_a_merge_whose_gateway_has_ended() throws Exception {
+    var run = new Run(1);
+    var group = run.splitAt(run.buckets.getLast(), 4);
+    var idle = run.gateway();
+    assertThat(idle.partitions()).hasSize(2);
+    run.partitions.get(group).submit(new Command.EndPartition(group));
+
+    var _ = idle.refresh();
+
+    assertThat(run.first().query(new Query.ReadPartitionBounds())).isEqualTo(PartitionBounds.ALL);
+  }
+
+  @Test
   void a_merge_that_is_finished_after_a_downtime_does_not_set_the_clock_back() throws Exception {
     var run = new Run(1);
     var bucket = run.buckets.getLast();
