@@ -22,6 +22,11 @@ final class DiskErrors {
 
   private DiskErrors() {}
 
+  /** Returns true if a request has failed because the node's release does not know it. */
+  static boolean isUnknownRequest(IOException failure) {
+    return Failures.describe(failure).endsWith(UNKNOWN_REQUEST);
+  }
+
   static Message.Failed of(IOException failure) {
     var error =
         switch (failure) {

@@ -413,10 +413,10 @@ final class NodeClient implements AutoCloseable {
       try {
         return connection.query(
             new Message.ReadFullStatus(), Optional.empty(), Deadline.after(STATUS_TIMEOUT));
-      } catch (DiskTimeoutException silent) {
-        throw silent;
-      } catch (IOException _) {
-        // If the connection is broken instead, the next request fails too.
+      } catch (IOException failure) {
+        if (!DiskErrors.isUnknownRequest(failure)) {
+          throw failure;
+        }
         connection.hasEarlierRelease = true;
       }
     }

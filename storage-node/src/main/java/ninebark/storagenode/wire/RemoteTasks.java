@@ -13,7 +13,6 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskOfflineException;
-import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.task.DiskTask;
 import ninebark.storagenode.task.DiskTasks;
 import ninebark.storagenode.task.PeerUnreachableException;
@@ -43,7 +42,7 @@ record RemoteTasks(Supplier<StorageNodes.NodeSet> nodes, Supplier<ClusterMap> ma
       }
       return client.run(disk, task, peers, Optional.empty(), Deadline.after(task.timeout()));
     } catch (IOException failure) {
-      if (Failures.describe(failure).endsWith(DiskErrors.UNKNOWN_REQUEST)) {
+      if (DiskErrors.isUnknownRequest(failure)) {
         throw new PeerUnreachableException(client.node() + " runs an older release");
       }
       throw failure;
