@@ -321,10 +321,8 @@ final class Mirror implements AutoCloseable {
 
   private void useBase(Path base) throws IOException {
     long sum = 0;
-    try (var files = Files.newDirectoryStream(base)) {
-      for (var file : files) {
-        sum += TableFiles.isTable(file.getFileName().toString()) ? Files.size(file) : 0;
-      }
+    for (var file : Folders.list(base)) {
+      sum += TableFiles.isTable(file.getFileName().toString()) ? Files.size(file) : 0;
     }
     coveredBytes.set(sum);
     baseIndex = baseIndex(base);
@@ -501,19 +499,17 @@ final class Mirror implements AutoCloseable {
 
   /** Copies files and fsyncs them. Unchanged ones are linked, because tables are immutable. */
   private static void copy(Path from, Path into, Optional<Path> before) throws IOException {
-    try (var files = Files.newDirectoryStream(from)) {
-      for (var file : files) {
-        var target = into.resolve(file.getFileName());
-        var earlier = before.map(folder -> folder.resolve(file.getFileName()));
-        if (earlier.isPresent() && isSameTable(file, earlier.get())) {
-          try {
-            Files.createLink(target, earlier.get());
-          } catch (FileSystemException withoutHardLinks) {
-            copyFile(file, target);
-          }
-        } else {
+    for (var file : Folders.list(from)) {
+      var target = into.resolve(file.getFileName());
+      var earlier = before.map(folder -> folder.resolve(file.getFileName()));
+      if (earlier.isPresent() && isSameTable(file, earlier.get())) {
+        try {
+          Files.createLink(target, earlier.get());
+        } catch (FileSystemException withoutHardLinks) {
           copyFile(file, target);
         }
+      } else {
+        copyFile(file, target);
       }
     }
     Folders.fsync(into);
@@ -541,12 +537,10 @@ final class Mirror implements AutoCloseable {
 
   /** Returns all bases, also incomplete and outdated ones, oldest first. */
   private static List<Path> bases(Path folder) throws IOException {
-    try (var entries = Files.list(folder)) {
-      return entries
-          .filter(entry -> entry.getFileName().toString().startsWith(BASE))
-          .sorted()
-          .toList();
-    }
+    return Folders.list(folder).stream()
+        .filter(entry -> entry.getFileName().toString().startsWith(BASE))
+        .sorted()
+        .toList();
   }
 
   private static Optional<Path> base(Path folder) throws IOException {

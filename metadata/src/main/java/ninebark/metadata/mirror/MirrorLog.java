@@ -4,7 +4,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
@@ -113,12 +112,10 @@ final class MirrorLog implements AutoCloseable {
 
   /** Returns the files of a log, oldest first. */
   static List<Path> files(Path folder) throws IOException {
-    try (var entries = Files.list(folder)) {
-      return entries
-          .filter(file -> file.getFileName().toString().startsWith(PREFIX))
-          .sorted()
-          .toList();
-    }
+    return Folders.list(folder).stream()
+        .filter(file -> file.getFileName().toString().startsWith(PREFIX))
+        .sorted()
+        .toList();
   }
 
   private static long number(Path file) {

@@ -132,8 +132,8 @@ record BlockDevices(Path system, Function<Path, Optional<Hardware>> ofFile) {
   }
 
   private static Stream<Path> children(Path folder) {
-    try (var entries = Files.list(folder)) {
-      return entries.toList().stream();
+    try {
+      return Folders.list(folder).stream();
     } catch (IOException _) {
       return Stream.empty();
     }

@@ -2,6 +2,7 @@ package ninebark.storagenode.file;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileStore;
@@ -13,7 +14,9 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import ninebark.storagenode.failure.Failures;
 
 /** Operations on folders, and on small files in them. */
@@ -43,14 +46,36 @@ public final class Folders {
     return files == null ? 0 : Arrays.stream(files).mapToLong(File::length).sum();
   }
 
+  /** Returns the entries of a folder, in no particular order. */
+  @SuppressWarnings("StreamResourceLeak") // The method collect closes the stream.
+  public static List<Path> list(Path folder) throws IOException {
+    return collect(Files.list(folder));
+  }
+
+  /** Returns a folder and everything in it, with each folder before its entries. */
+  @SuppressWarnings("StreamResourceLeak") // The method collect closes the stream.
+  private static List<Path> walk(Path folder) throws IOException {
+    return collect(Files.walk(folder));
+  }
+
+  /**
+   * Reads and closes a stream of paths. If a folder can be opened but not read, as on a failing
+   * drive, such a stream throws an unchecked exception, which no handler of I/O errors would catch.
+   */
+  private static List<Path> collect(Stream<Path> paths) throws IOException {
+    try (paths) {
+      return paths.toList();
+    } catch (UncheckedIOException unreadable) {
+      throw unreadable.getCause();
+    }
+  }
+
   /** Deletes a folder with everything in it, if it exists. */
   public static void delete(Path named) throws IOException {
     var folder = PinnedFolder.locate(named);
     if (Files.exists(folder)) {
-      try (var files = Files.walk(folder)) {
-        for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(file);
-        }
+      for (var file : walk(folder).stream().sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
       }
     }
   }

@@ -54,8 +54,9 @@ public final class KeptFolders {
 
   /** Returns the kept folders in a data folder or a disk. */
   public static List<Path> in(Path parent) throws IOException {
-    try (var entries = Files.list(parent)) {
-      return entries.filter(entry -> Kind.of(entry).isPresent()).sorted().toList();
-    }
+    return Folders.list(parent).stream()
+        .filter(entry -> Kind.of(entry).isPresent())
+        .sorted()
+        .toList();
   }
 }

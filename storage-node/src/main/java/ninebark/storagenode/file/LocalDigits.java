@@ -24,13 +24,11 @@ public final class LocalDigits {
 
   /** Gives such files of a folder their usual names, unless another file has that name. */
   public static void rename(Path folder) throws IOException {
-    try (var entries = Files.list(folder)) {
-      for (var entry : entries.toList()) {
-        var name = entry.getFileName().toString();
-        if (!toAscii(name).equals(name) && Files.notExists(folder.resolve(toAscii(name)))) {
-          Files.move(entry, folder.resolve(toAscii(name)));
-          Folders.fsync(folder);
-        }
+    for (var entry : Folders.list(folder)) {
+      var name = entry.getFileName().toString();
+      if (!toAscii(name).equals(name) && Files.notExists(folder.resolve(toAscii(name)))) {
+        Files.move(entry, folder.resolve(toAscii(name)));
+        Folders.fsync(folder);
       }
     }
   }

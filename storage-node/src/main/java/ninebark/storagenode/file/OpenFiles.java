@@ -10,8 +10,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashSet;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Limits the open files of a disk. Only the files in use and the most recently used stay open. A
@@ -21,8 +19,6 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: safe. Invariant: only {@link OpenFile#close} closes a channel that is in use.
  */
 final class OpenFiles {
-  private static final Logger LOG = LoggerFactory.getLogger(OpenFiles.class);
-
   /** The C library's message for EROFS. */
   private static final String READ_ONLY = "Read-only file system";
 
@@ -200,13 +196,8 @@ final class OpenFiles {
     }
 
     private void closeUntilUsed() {
-      try {
-        closeCached();
-        closeChannel();
-      } catch (IOException failure) {
-        // The content was fsynced before the file was released.
-        LOG.debug("{}: could not be closed", path, failure);
-      }
+      closeCached();
+      Closing.closeOrLog(this::closeChannel, path.toString());
     }
 
     private void closeCached() {

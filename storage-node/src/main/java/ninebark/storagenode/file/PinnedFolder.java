@@ -83,10 +83,10 @@ public final class PinnedFolder implements AutoCloseable {
   /** Returns a new link, which replaces those that crashes have left. */
   private static Path createLink(Path folder, Path located) throws IOException {
     var name = PREFIX + UUID.randomUUID().toString().substring(0, 8);
-    try (var entries = Files.list(located)) {
-      // A copy of a running store may have an empty folder in the place of a link.
-      entries.filter(PinnedFolder::isLink).forEach(old -> old.toFile().delete());
-    }
+    // A copy of a running store may have an empty folder in the place of a link.
+    Folders.list(located).stream()
+        .filter(PinnedFolder::isLink)
+        .forEach(old -> old.toFile().delete());
     Files.createSymbolicLink(located.resolve(name), Path.of("."));
     return folder.toAbsolutePath().normalize().resolve(name);
   }

@@ -18,13 +18,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The files of a disk in a folder of the file system. */
 public final class RealDiskFiles implements DiskFiles {
-  private static final Logger LOG = LoggerFactory.getLogger(RealDiskFiles.class);
-
   /** At 256 MiB per container, these files hold the most recently used 16 GiB. */
   private static final int MAX_IDLE_OPEN_FILES = 64;
 
@@ -128,8 +124,11 @@ public final class RealDiskFiles implements DiskFiles {
 
   @Override
   public List<String> list(String folder) throws IOException {
-    try (var entries = Files.list(root.resolve(folder))) {
-      return entries.map(entry -> entry.getFileName().toString()).sorted().toList();
+    try {
+      return Folders.list(root.resolve(folder)).stream()
+          .map(entry -> entry.getFileName().toString())
+          .sorted()
+          .toList();
     } catch (NoSuchFileException _) {
       return List.of();
     }
@@ -161,27 +160,29 @@ public final class RealDiskFiles implements DiskFiles {
   @Override
   public Closeable lock(String name) throws IOException {
     var channel = openLock(root.resolve(name));
+    boolean isLocked = false;
     try {
       // A channel for reading can only share a lock, which still excludes a process that writes.
-      if (channel.tryLock(0, Long.MAX_VALUE, isLockedReadOnly) != null) {
-        var pin = PinnedFolder.pin(root);
-        pinned = pin.path();
-        return () -> {
-          closeAll(unfinished);
-          closeAll(held.values());
-          pin.close();
-          channel.close();
-        };
-      }
+      isLocked = channel.tryLock(0, Long.MAX_VALUE, isLockedReadOnly) != null;
     } catch (OverlappingFileLockException _) {
       // Another instance in this process holds the lock, which is refused like any other holder.
-    } catch (IOException failure) {
-      channel.close();
-      throw failure;
+    } finally {
+      if (!isLocked) {
+        channel.close();
+      }
     }
-    channel.close();
-    throw new FolderInUseException(
-        root + " is in use by another Ninebark process; stop that process first");
+    if (!isLocked) {
+      throw new FolderInUseException(
+          root + " is in use by another Ninebark process; stop that process first");
+    }
+    var pin = PinnedFolder.pin(root);
+    pinned = pin.path();
+    return () -> {
+      closeAll(unfinished);
+      closeAll(held.values());
+      pin.close();
+      channel.close();
+    };
   }
 
   private FileChannel openLock(Path path) throws IOException {
@@ -203,14 +204,7 @@ public final class RealDiskFiles implements DiskFiles {
   }
 
   private void closeAll(Collection<? extends Closeable> open) {
-    for (var file : open) {
-      try {
-        file.close();
-      } catch (IOException failure) {
-        // The system frees the descriptor even then, and acknowledged bytes were fsynced before.
-        LOG.debug("{}: a file could not be closed", root, failure);
-      }
-    }
+    open.forEach(file -> Closing.closeOrLog(file, description()));
   }
 
   @Override

@@ -1019,10 +1019,6 @@ final class ContainerLog {
     } catch (IOException failure) {
       LOG.warn("{}: preallocated blocks could not be freed", files.description(), failure);
     }
-    try {
-      containers.close();
-    } catch (IOException failure) {
-      LOG.warn("{}: a container could not be closed", files.description(), failure);
-    }
+    containers.close();
   }
 }

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import ninebark.storagenode.file.Closing;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
 
@@ -368,19 +369,9 @@ final class ContainerTable {
   }
 
   /** Closes all files, also after a failure. Any thread, after the writer has ended. */
-  void close() throws IOException {
-    Optional<IOException> firstFailure = Optional.empty();
+  void close() {
     synchronized (recentFiles) {
-      for (var file : recentFiles.values()) {
-        try {
-          file.close();
-        } catch (IOException failure) {
-          firstFailure = firstFailure.or(() -> Optional.of(failure));
-        }
-      }
-    }
-    if (firstFailure.isPresent()) {
-      throw firstFailure.get();
+      recentFiles.values().forEach(file -> Closing.closeOrLog(file, files.description()));
     }
   }
 }

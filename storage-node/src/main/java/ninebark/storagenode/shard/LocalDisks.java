@@ -797,12 +797,10 @@ public final class LocalDisks implements Disks {
       return false;
     }
     var begun = List.of(ContainerFormat.FOLDER, IdentityFormat.UNFINISHED_FILE);
-    try (var entries = Files.list(folder)) {
-      return entries
-              .filter(entry -> !begun.contains(entry.getFileName().toString()))
-              .allMatch(PlatformFiles::contains)
-          && new RealDiskFiles(folder).list(ContainerFormat.FOLDER).isEmpty();
-    }
+    return Folders.list(folder).stream()
+            .filter(entry -> !begun.contains(entry.getFileName().toString()))
+            .allMatch(PlatformFiles::contains)
+        && new RealDiskFiles(folder).list(ContainerFormat.FOLDER).isEmpty();
   }
 
   /** Returns the clusters of those disks of a data folder that can be read. */
@@ -830,8 +828,8 @@ public final class LocalDisks implements Disks {
   }
 
   private static boolean isOffered(Path folder) throws IOException {
-    try (var entries = Files.list(folder)) {
-      return entries
+    try {
+      return Folders.list(folder).stream()
           .filter(entry -> !PlatformFiles.contains(entry))
           .map(entry -> entry.getFileName().toString())
           .toList()
@@ -843,12 +841,10 @@ public final class LocalDisks implements Disks {
   }
 
   private static List<Path> children(Path folder) throws IOException {
-    try (var entries = Files.list(folder)) {
-      return entries
-          .filter(entry -> !PlatformFiles.contains(entry) && Files.isDirectory(entry))
-          .sorted()
-          .toList();
-    }
+    return Folders.list(folder).stream()
+        .filter(entry -> !PlatformFiles.contains(entry) && Files.isDirectory(entry))
+        .sorted()
+        .toList();
   }
 
   private static void fsyncFolder(Path folder) throws IOException {

@@ -3,6 +3,7 @@ package ninebark.storagenode.shard;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import ninebark.storagenode.file.Folders;
 import org.rocksdb.Cache;
 import org.rocksdb.LRUCache;
 import org.rocksdb.NativeLibraryLoader;
@@ -59,12 +60,7 @@ public final class RocksMemory implements AutoCloseable {
         NativeLibraryLoader.getInstance().loadLibrary(folder.toString());
       } finally {
         // A loaded library does not need its file any more.
-        try (var unpacked = Files.list(folder)) {
-          for (var file : unpacked.toList()) {
-            Files.delete(file);
-          }
-        }
-        Files.delete(folder);
+        Folders.delete(folder);
       }
     } catch (IOException failure) {
       throw new UncheckedIOException("cannot unpack RocksDB's library", failure);

@@ -15,6 +15,7 @@ import ninebark.storagenode.StripeId;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.BadSectorException;
 import ninebark.storagenode.file.BadSectors;
+import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.IoError;
 import ninebark.storagenode.file.PinnedFolder;
 import org.rocksdb.BlockBasedTableConfig;
@@ -164,10 +165,8 @@ final class RocksShardIndex implements ShardIndex {
     if (!Files.exists(folder)) {
       return;
     }
-    try (var entries = Files.list(folder)) {
-      for (var entry : entries.toList()) {
-        Files.delete(entry);
-      }
+    for (var entry : Folders.list(folder)) {
+      Files.delete(entry);
     }
   }
 
@@ -182,32 +181,24 @@ final class RocksShardIndex implements ShardIndex {
 
   @Override
   public LogPosition indexedUpTo() throws IOException {
-    try {
-      var position = LogPosition.START;
-      var found = database.get(POSITION_KEY);
-      if (found != null) {
-        var in = ByteBuffer.wrap(found);
-        position = new LogPosition(in.getInt(), in.getLong());
-      }
-      return position;
-    } catch (RocksDBException failure) {
-      throw failure(failure);
-    }
+    return get(POSITION_KEY)
+        .map(ByteBuffer::wrap)
+        .map(in -> new LogPosition(in.getInt(), in.getLong()))
+        .orElse(LogPosition.START);
   }
 
   @Override
   public Optional<ContainerStats> container(int number) throws IOException {
-    try {
-      var holes = Optional.ofNullable(database.get(rowKey(HOLES_PREFIX, number)));
-      return Optional.ofNullable(database.get(rowKey(CONTAINER_PREFIX, number)))
-          .map(row -> stats(row, holes));
-    } catch (RocksDBException failure) {
-      throw failure(failure);
-    }
+    var holes = get(rowKey(HOLES_PREFIX, number));
+    return get(rowKey(CONTAINER_PREFIX, number)).map(row -> stats(row, holes));
   }
 
   @Override
   public void forEachContainer(ObjIntConsumer<ContainerStats> visitor) throws IOException {
+    run(() -> visitContainers(visitor));
+  }
+
+  private void visitContainers(ObjIntConsumer<ContainerStats> visitor) throws RocksDBException {
     try (var once = new ReadOptions().setFillCache(false);
         var iterator = database.newIterator(once);
         var holes = database.newIterator(once)) {
@@ -222,8 +213,6 @@ final class RocksShardIndex implements ShardIndex {
             stats(iterator.value(), advanceTo(holes, rowKey(HOLES_PREFIX, number))), number);
       }
       iterator.status();
-    } catch (RocksDBException failure) {
-      throw failure(failure);
     }
   }
 
@@ -242,12 +231,7 @@ final class RocksShardIndex implements ShardIndex {
 
   @Override
   public Optional<ShardLocation> find(ShardKey key) throws IOException {
-    try {
-      var found = database.get(encode(key));
-      return found == null ? Optional.empty() : Optional.of(location(found));
-    } catch (RocksDBException failure) {
-      throw failure(failure);
-    }
+    return get(encode(key)).map(RocksShardIndex::location);
   }
 
   @Override
@@ -262,6 +246,11 @@ final class RocksShardIndex implements ShardIndex {
 
   @Override
   public List<ShardLocation.Entry> list(Optional<ShardKey> after, int limit) throws IOException {
+    return call(() -> readPage(after, limit));
+  }
+
+  private List<ShardLocation.Entry> readPage(Optional<ShardKey> after, int limit)
+      throws RocksDBException {
     List<ShardLocation.Entry> entries = new ArrayList<>();
     try (var end = new Slice(META_START);
         var options = new ReadOptions().setIterateUpperBound(end);
@@ -272,8 +261,6 @@ final class RocksShardIndex implements ShardIndex {
       }
       iterator.status();
       return entries;
-    } catch (RocksDBException failure) {
-      throw failure(failure);
     }
   }
 
@@ -290,6 +277,10 @@ final class RocksShardIndex implements ShardIndex {
 
   @Override
   public void apply(Change change) throws IOException {
+    run(() -> write(change));
+  }
+
+  private void write(Change change) throws RocksDBException {
     try (var batch = new WriteBatch()) {
       for (var entry : change.shards().entrySet()) {
         var key = encode(entry.getKey());
@@ -323,27 +314,17 @@ final class RocksShardIndex implements ShardIndex {
                 .array());
       }
       database.write(withoutLog, batch);
-    } catch (RocksDBException failure) {
-      throw failure(failure);
     }
   }
 
   @Override
   public void flush() throws IOException {
-    try {
-      database.flush(waiting);
-    } catch (RocksDBException failure) {
-      throw failure(failure);
-    }
+    run(() -> database.flush(waiting));
   }
 
   @Override
   public void beginFlush() throws IOException {
-    try {
-      database.flush(notWaiting);
-    } catch (RocksDBException failure) {
-      throw failure(failure);
-    }
+    run(() -> database.flush(notWaiting));
   }
 
   @Override
@@ -467,6 +448,34 @@ final class RocksShardIndex implements ShardIndex {
   private static ContainerStats.Holes holes(byte[] row) {
     var in = ByteBuffer.wrap(row);
     return new ContainerStats.Holes(in.getLong(), in.getLong(), in.getLong(), in.getLong());
+  }
+
+  private interface Query<T> {
+    T call() throws RocksDBException;
+  }
+
+  private interface Command {
+    void run() throws RocksDBException;
+  }
+
+  private Optional<byte[]> get(byte[] key) throws IOException {
+    return call(() -> Optional.ofNullable(database.get(key)));
+  }
+
+  private void run(Command command) throws IOException {
+    call(
+        () -> {
+          command.run();
+          return command;
+        });
+  }
+
+  private <T> T call(Query<T> query) throws IOException {
+    try {
+      return query.call();
+    } catch (RocksDBException failure) {
+      throw failure(failure);
+    }
   }
 
   private IOException failure(RocksDBException failure) {

@@ -35,6 +35,7 @@ import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.WriteBatch;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.file.BadSectorException;
+import ninebark.storagenode.file.Closing;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.DiskFiles;
 import ninebark.storagenode.file.Drive;
@@ -649,9 +650,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
       }
       log.close();
       index.close();
-      lock.close();
-    } catch (IOException failure) {
-      LOG.warn("{}: could not be closed cleanly", files.description(), failure);
+      Closing.closeOrLog(lock, files.description());
     } finally {
       maintenance.unlock();
     }

@@ -109,6 +109,14 @@ class DrivesTest {
   }
 
   @Test
+  void a_declaration_that_cannot_be_read_is_reported_instead_of_ignored() throws IOException {
+    Files.createDirectories(system.resolve("pool/" + Hardware.DECLARATION));
+
+    assertThat(Hardware.of(new Drives(system).find(system.resolve("pool/disk"))).basis())
+        .isEqualTo(Hardware.Basis.MISDECLARED);
+  }
+
+  @Test
   void a_mount_point_has_its_own_drive() {
     var drive = new Drives(system).find(Path.of("/mnt/my disk"));
     assertThat(drive).isEqualTo(new Drive("/mnt/my disk", "/mnt/my disk", "/dev/sdb1", "WD-WX11"));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -29,5 +30,14 @@ class PinnedFolderTest {
     try (var pin = PinnedFolder.pinPrivately(folder)) {
       assertThat(BadSectors.filesIn(pin.path())).map(Files::readString).containsExactly("rows");
     }
+  }
+
+  @Test
+  void a_file_in_the_place_of_a_new_folder_is_an_error_and_is_kept() throws IOException {
+    var file = Files.writeString(folder.resolve("index"), "somebody's");
+
+    assertThatThrownBy(() -> PinnedFolder.createDirectories(file.resolve("rows")))
+        .isInstanceOf(FileAlreadyExistsException.class);
+    assertThat(file).hasContent("somebody's");
   }
 }

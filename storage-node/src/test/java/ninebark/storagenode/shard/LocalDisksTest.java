@@ -2,9 +2,12 @@ package ninebark.storagenode.shard;
 
 import static ninebark.storagenode.fixture.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import ninebark.storagenode.BlockChecksums;
 import ninebark.storagenode.Deadline;
@@ -20,16 +24,22 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.DriveUse;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.StalledDevices;
+import ninebark.storagenode.fixture.UnlistableFolder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 
@@ -329,5 +339,127 @@ class LocalDisksTest {
     put(2, 7);
     Files.delete(folderOf(1).resolve("lock"));
     await(() -> disks.disk(id(1)).isPresent());
+  }
+
+  @Test
+  void an_index_of_a_newer_release_is_refused_and_not_erased() throws Exception {
+    disks.close();
+    var index = folderOf(1).resolve("index");
+    try (var options = new Options();
+        var rows = RocksDB.open(options, index.toString())) {
+      rows.put(new byte[] {(byte) 0xFF, 'v'}, new byte[] {0, 0, 0, RocksShardIndex.VERSION + 1});
+    }
+
+    assertThatThrownBy(this::open).isInstanceOf(FormatVersionException.class);
+    assertThatThrownBy(() -> ReadOnlyShardIndex.open(index, memory, 1 << 20))
+        .isInstanceOf(FormatVersionException.class);
+  }
+
+  @Test
+  void a_drive_that_returns_from_a_newer_release_is_neither_used_nor_reported_as_missing()
+      throws Exception {
+    var elsewhere = Files.move(folderOf(1), folder.resolve("elsewhere"));
+    await(() -> disks.status(id(1)).state() == DiskState.OFFLINE);
+    var file = elsewhere.resolve(IdentityFormat.FILE);
+    var identity = ByteBuffer.wrap(Files.readAllBytes(file));
+    int crcAt = identity.limit() - Integer.BYTES;
+    identity.put(4, (byte) (IdentityFormat.VERSION + 1));
+    identity.putInt(crcAt, BlockChecksums.crc(identity.slice(0, crcAt)));
+    Files.write(file, identity.array());
+    Files.move(elsewhere, folderOf(1));
+
+    await(() -> !disks.status(id(1)).fault().equals(Optional.of(DiskFault.MISSING)));
+
+    assertThat(disks.disk(id(1))).isEmpty();
+    disks.close();
+    assertThatThrownBy(this::open).isInstanceOf(FormatVersionException.class);
+  }
+
+  @Test
+  void the_cluster_is_told_by_the_disks_whose_identity_can_be_read() throws Exception {
+    disks.close();
+    Files.delete(folderOf(0).resolve(IdentityFormat.FILE));
+    Files.createDirectory(folderOf(0).resolve(IdentityFormat.FILE));
+
+    assertThat(LocalDisks.clusters(folder)).containsExactly(CLUSTER);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", ContainerFormat.FOLDER})
+  @EnabledOnOs(OS.LINUX)
+  void a_drive_that_fails_while_a_folder_is_listed_does_not_prevent_the_start(String name)
+      throws Exception {
+    put(0, 7);
+    disks.close();
+    Files.move(folderOf(1).resolve(name), folder.resolve("elsewhere"));
+    try (var unlistable = new UnlistableFolder()) {
+      Files.createSymbolicLink(folderOf(1).resolve(name), unlistable.path());
+
+      disks = open();
+
+      assertThat(disks.offline()).extracting(DiskLocation::disk).containsExactly(id(1));
+      assertThat(holds(0, 7)).isTrue();
+      Files.delete(folderOf(1).resolve(name));
+    }
+  }
+
+  @Test
+  void a_container_that_was_deleted_by_hand_is_reported_as_damage() throws Exception {
+    disks.close();
+    var oneShardPerContainer = ShardStoreConfig.DEFAULT.withContainerBytes(1024);
+    disks = open(oneShardPerContainer, ReplayProgress.UNTIL_DONE);
+    put(1, 7);
+    put(1, 8);
+    disks.close();
+    disks = open(oneShardPerContainer, ReplayProgress.UNTIL_DONE);
+
+    Files.delete(folderOf(1).resolve(ContainerFormat.fileName(1)));
+
+    assertThat(disks.inspector(id(1)).orElseThrow().inspectContainer(1).damageCount()).isOne();
+    assertThatThrownBy(() -> holds(1, 7)).isInstanceOf(ShardDamagedException.class);
+    assertThat(holds(1, 8)).isTrue();
+  }
+
+  @Test
+  void a_rebuild_that_a_shutdown_stops_is_no_failure_of_the_drive() throws Exception {
+    var hasBegun = new AtomicBoolean();
+    var endless =
+        new LocalDisk.Opener() {
+          @Override
+          public Optional<ShardStore> open(ReplayProgress progress) throws IOException {
+            hasBegun.set(true);
+            await(() -> !progress.mayContinue(40));
+            throw new ReplayProgress.Stopped(40);
+          }
+
+          @Override
+          public Optional<ShardStore> openNew(Drive before) {
+            return Optional.empty();
+          }
+        };
+    var disk =
+        new LocalDisk(
+            locations.getFirst(),
+            Optional.empty(),
+            DiskStatus.rebuilding(0),
+            endless,
+            List::of,
+            Duration.ofSeconds(1),
+            new SimpleMeterRegistry(),
+            new ErrorCounter());
+    try (disk) {
+      disk.start(Activity.constant());
+      await(hasBegun::get);
+    }
+
+    assertThat(disk.status().fault()).contains(DiskFault.REBUILDING);
+  }
+
+  @Test
+  void a_disk_opens_although_the_note_about_its_mount_cannot_be_written() {
+    var note = new MountNote(folder.resolve("no/such/folder/note"));
+
+    assertThatCode(() -> note.remember(folder.getRoot())).doesNotThrowAnyException();
+    assertThatCode(() -> note.remember(folder.resolve("gone"))).doesNotThrowAnyException();
   }
 }

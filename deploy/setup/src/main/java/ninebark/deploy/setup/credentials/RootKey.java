@@ -227,14 +227,12 @@ public record RootKey(Map<String, String> environment, Path file, Optional<KeySe
 
   /** Returns the key file of a folder, and the files in which its earlier texts were set aside. */
   public static List<Path> filesIn(Path folder) throws IOException {
-    try (var entries = Files.list(folder)) {
-      return entries
-          .filter(
-              one ->
-                  one.endsWith(FILE) || one.getFileName().toString().startsWith(FILE + ".damaged-"))
-          .sorted()
-          .toList();
-    }
+    return Folders.list(folder).stream()
+        .filter(
+            one ->
+                one.endsWith(FILE) || one.getFileName().toString().startsWith(FILE + ".damaged-"))
+        .sorted()
+        .toList();
   }
 
   /** Reads a {@linkplain #backUp copy}, whose file system may have no permissions. */

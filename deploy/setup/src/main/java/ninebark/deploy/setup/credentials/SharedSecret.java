@@ -322,11 +322,9 @@ public record SharedSecret(String name) {
   private List<Path> files(Path disk) throws IOException {
     var names =
         Pattern.compile(Pattern.quote(name + SHARE) + "\\d{1,18}(" + Pattern.quote(DRAFT) + ")?");
-    try (var entries = Files.list(disk)) {
-      return entries
-          .filter(file -> names.matcher(file.getFileName().toString()).matches())
-          .toList();
-    }
+    return Folders.list(disk).stream()
+        .filter(file -> names.matcher(file.getFileName().toString()).matches())
+        .toList();
   }
 
   private long setOf(Path file) {

@@ -254,9 +254,9 @@ public record DataFolder(Path root, Channel lock, UUID cluster) implements AutoC
    * @param allowed names that do not count
    */
   static Optional<String> foreignContent(Path folder, Set<String> allowed) {
-    try (var entries = Files.list(folder)) {
+    try {
       var names =
-          entries
+          Folders.list(folder).stream()
               .filter(entry -> !PlatformFiles.contains(entry))
               .map(entry -> entry.getFileName().toString())
               .filter(name -> !allowed.contains(name) && !name.startsWith(FORMAT_FILE + "."))

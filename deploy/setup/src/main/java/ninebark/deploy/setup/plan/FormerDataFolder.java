@@ -79,8 +79,6 @@ record FormerDataFolder(Path former, DataFolder data) {
     if (Files.notExists(folder)) {
       return List.of();
     }
-    try (var entries = Files.list(folder)) {
-      return entries.filter(Files::isRegularFile).toList();
-    }
+    return Folders.list(folder).stream().filter(Files::isRegularFile).toList();
   }
 }
