@@ -684,8 +684,7 @@ final class ContainerLog {
           state = DiskState.FULL;
           fail(full.get());
         } else {
-          seal(failure);
-          fail(failure);
+          giveUp(target, failure);
         }
         return;
       }
@@ -698,9 +697,7 @@ final class ContainerLog {
               return true;
             });
       } catch (Exception failure) {
-        var cause = new IOException(files.description() + ": fsync failed", failure);
-        seal(cause);
-        fail(cause);
+        giveUp(target, new IOException(files.description() + ": fsync failed", failure));
         return;
       }
       device.wroteFor(System.nanoTime() - began);
@@ -720,6 +717,22 @@ final class ContainerLog {
       completions.forEach(WriteRequest.Completion::succeed);
       replayCost += end - start + recordCount * REPLAYED_RECORD_BYTES;
       flushSometimes();
+    }
+
+    /**
+     * Fails a commit that may not be on the drive, and cuts its records off. They could otherwise
+     * still be read from the page cache, and no later fsync would store them. A replay would accept
+     * them, and so let a copy that exists only in memory replace a durable shard.
+     */
+    private void giveUp(Container target, IOException failure) {
+      seal(failure);
+      fail(failure);
+      try {
+        target.trim();
+      } catch (IOException refused) {
+        LOG.warn(
+            "{}: the records of a failed write could not be removed", files.description(), refused);
+      }
     }
 
     private void fail(IOException failure) {

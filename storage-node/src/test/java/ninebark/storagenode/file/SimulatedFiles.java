@@ -59,6 +59,8 @@ public final class SimulatedFiles implements DiskFiles {
     /** The pages that the drive cannot read until they are written again. */
     final BitSet badPages = new BitSet();
 
+    boolean failsFsync;
+
     void requireReadable(long from, long to) throws IOException {
       int bad = badPages.nextSetBit((int) (from / PAGE_BYTES));
       if (from < to && bad >= 0 && (long) bad * PAGE_BYTES < to) {
@@ -141,6 +143,11 @@ public final class SimulatedFiles implements DiskFiles {
 
   public synchronized void failFsyncs(int count) {
     failingFsyncs = count;
+  }
+
+  /** Lets the next fsync of one file fail that has a write to store. */
+  public synchronized void failFsyncOf(String name) {
+    names.get(name).failsFsync = true;
   }
 
   public synchronized void failWrites(int count) {
@@ -587,6 +594,11 @@ public final class SimulatedFiles implements DiskFiles {
         open();
         countChange();
         fsyncs++;
+        if (inode.failsFsync
+            && inode.unsynced.stream().anyMatch(Unsynced.Write.class::isInstance)) {
+          inode.failsFsync = false;
+          failingFsyncs++;
+        }
         if (failingFsyncs > 0) {
           failingFsyncs--;
           inode.unsynced.clear();

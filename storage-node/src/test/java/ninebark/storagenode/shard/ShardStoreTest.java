@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,6 +18,7 @@ import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskSuspectException;
+import ninebark.storagenode.DiskTimeoutException;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardKey;
@@ -477,6 +479,45 @@ class ShardStoreTest {
     assertThat(disk.files.fsyncs() - before).isLessThan(10);
     disk.crashAndOpen(true);
     assertThat(disk.store.list(Optional.empty(), 200)).hasSize(60);
+    disk.store.close();
+  }
+
+  @Test
+  void a_write_that_a_stalled_disk_has_not_synced_in_time_is_not_acknowledged() throws Exception {
+    var disk = new SimulatedDisk(31);
+    var files = disk.files;
+    ShardAppend append;
+    synchronized (files) {
+      append = disk.append(1, 100);
+      assertThatThrownBy(() -> append.awaitDurable(Deadline.after(Duration.ZERO)))
+          .isInstanceOf(DiskTimeoutException.class);
+    }
+
+    append.awaitDurable(Deadline.after(SimulatedDisk.minute()));
+    assertThat(disk.get(1, 0, 100)).isEqualTo(SimulatedDisk.content(1, 100));
+    disk.store.close();
+  }
+
+  @Test
+  void a_copy_whose_fsync_has_failed_does_not_replace_its_shard_after_a_restart()
+      throws IOException {
+    var disk = new SimulatedDisk(32);
+    disk.files.setPunchesHoles(false);
+    for (int number = 0; number < 4; number++) {
+      disk.put(number, 20_000);
+    }
+    disk.store.erase(List.of(SimulatedDisk.key(0), SimulatedDisk.key(1)));
+    disk.files.failFsyncOf(ContainerFormat.fileName(2));
+    assertThatThrownBy(disk::reclaim).hasMessageContaining("fsync failed");
+
+    // Without a reboot, the page cache still has what the drive has refused.
+    disk.store.close();
+    disk.open();
+    disk.reclaim();
+    disk.crashAndOpen(false);
+
+    assertThat(disk.store.containers()).doesNotContain(1);
+    assertThat(disk.get(2, 0, 20_000)).isEqualTo(SimulatedDisk.content(2, 20_000));
     disk.store.close();
   }
 }
