@@ -429,9 +429,7 @@ final class ExtentWriter implements StripeWriter {
                 while (!inFlight.isEmpty()) {
                   extents.addAll(inFlight.removeFirst().abandon());
                 }
-                store.erase(extents);
-              } catch (IOException _) {
-                // Garbage collection erases unreferenced stripes.
+                store.eraseUnreferenced(extents);
               } finally {
                 store.users.release();
               }

@@ -578,7 +578,7 @@ final class PackStore implements Packs {
         }
         return pack;
       } catch (IOException failure) {
-        store.erase(List.of(pack));
+        store.eraseUnreferenced(List.of(pack));
         throw failure;
       }
     }

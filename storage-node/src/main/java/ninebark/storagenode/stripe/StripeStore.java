@@ -572,6 +572,15 @@ public final class StripeStore implements Stripes, AutoCloseable {
     eraseShards(byDisk);
   }
 
+  /** Erases the stripes of a write that has failed or was abandoned, as far as that is possible. */
+  void eraseUnreferenced(List<Extent> extents) {
+    try {
+      erase(extents);
+    } catch (IOException _) {
+      // Garbage collection erases unreferenced stripes.
+    }
+  }
+
   /** Erases shards on all their disks at once, as far as those are online. */
   void eraseShards(Map<DiskId, Set<ShardKey>> byDisk) {
     users.retain();

@@ -496,7 +496,7 @@ final class StripeWrite {
       }
       return new Written(stored, extents, upload.contents.checksums().plain());
     } catch (IOException failure) {
-      runLater(() -> erase(extents));
+      runLater(() -> store.eraseUnreferenced(extents));
       throw failure;
     }
   }
@@ -536,16 +536,8 @@ final class StripeWrite {
     runLater(
         () -> {
           writes.awaitAnswers();
-          erase(List.of(extent));
+          store.eraseUnreferenced(List.of(extent));
         });
-  }
-
-  private void erase(List<Extent> extents) {
-    try {
-      store.erase(extents);
-    } catch (IOException _) {
-      // Garbage collection erases unreferenced stripes.
-    }
   }
 
   private void runLater(Runnable work) {

@@ -4,7 +4,6 @@ import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.net.UnknownHostException;
 
 /**
  * The text of network addresses for people, URLs and files. IPv6 addresses have their short form
@@ -33,11 +32,7 @@ public final class AddressText {
     if (!NetUtil.isValidIpV6Address(literal)) {
       return host;
     }
-    try {
-      var bytes = NetUtil.createByteArrayFromIpAddressString(literal);
-      return of(InetAddress.getByAddress(bytes)) + host.substring(literal.length());
-    } catch (UnknownHostException impossible) {
-      throw new IllegalStateException(impossible);
-    }
+    return of(NetUtil.createInetAddressFromIpAddressString(literal))
+        + host.substring(literal.length());
   }
 }

@@ -2,8 +2,10 @@ package ninebark.storagenode.stripe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.InvocationTargetException;
@@ -32,6 +34,7 @@ import ninebark.erasure.Scheme;
 import ninebark.erasure.checksum.AlgebraicSignature;
 import ninebark.storagenode.Compression;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.Extent;
@@ -45,6 +48,7 @@ import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.UnwritableException;
+import ninebark.storagenode.fixture.FailingMethod;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import ninebark.storagenode.task.DiskTask;
@@ -82,6 +86,9 @@ class DelegatedPackTest {
   /** The disks as the nodes see them that compute signatures. */
   private UnaryOperator<ShardDisk> onHolder = UnaryOperator.identity();
 
+  /** The disks whose nodes fail to sign their shards. */
+  private Predicate<DiskId> unsigning = _ -> false;
+
   private final List<PackOrder> orders = new ArrayList<>();
 
   private interface Event {
@@ -97,6 +104,9 @@ class DelegatedPackTest {
     @Override
     public <R extends DiskTask.Result> R run(DiskId disk, DiskTask<R> task, Set<DiskId> waitingFor)
         throws IOException {
+      if (task instanceof DiskTask.SignRanges && unsigning.test(disk)) {
+        throw new DiskOfflineException("the node is offline");
+      }
       return task instanceof DiskTask.WritePack(var order)
           ? task.resultType().cast(new DiskTask.PackWritten(write(order)))
           : new TaskRunner(id -> cluster.disks.disk(id).map(onHolder)).run(disk, task);
@@ -428,5 +438,44 @@ class DelegatedPackTest {
 
     int peerBytes = 300 * 80 + groups.size() * ids.size() * 20;
     assertThat(ORDERS.encode(order).length + peerBytes).isLessThan(256 << 10);
+  }
+
+  @Test
+  void the_reason_for_which_a_node_cannot_write_reaches_the_leader() throws IOException {
+    onNode =
+        disk -> FailingMethod.on(ShardDisk.class, disk, "append", new DiskFullException("full"));
+    assertThatThrownBy(this::pack).isInstanceOf(DiskFullException.class);
+
+    onNode = disk -> FailingMethod.on(ShardDisk.class, disk, "append", new IOException("broken"));
+    assertThatThrownBy(this::pack)
+        .isInstanceOf(UnwritableException.class)
+        .hasMessageContaining("broken");
+
+    assertThat(newStripes()).isEmpty();
+  }
+
+  @Test
+  void an_order_that_is_stopped_is_not_given_again() {
+    var leader = Thread.currentThread();
+    onNode =
+        disk -> {
+          leader.interrupt();
+          return disk;
+        };
+
+    var failure = catchThrowable(this::pack);
+
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(failure).isInstanceOf(InterruptedIOException.class);
+    assertThat(orders).hasSize(1);
+  }
+
+  @Test
+  void a_pack_that_cannot_be_verified_never_replaces_its_blobs() throws IOException {
+    unsigning = disk -> disk.equals(orders.getLast().holders().getLast());
+
+    assertThatThrownBy(this::pack).hasMessageContaining("cannot be read back");
+
+    assertThat(newStripes()).isEmpty();
   }
 }

@@ -1,6 +1,7 @@
 package ninebark.storagenode.stripe;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -186,5 +187,17 @@ class StripeCacheTest {
         provider.response.complete(null);
       }
     }
+  }
+
+  @Test
+  void a_cache_that_does_not_fit_its_drive_is_refused_and_leaves_its_folder_unlocked()
+      throws IOException {
+    var flash = folder.resolve("flash");
+    var failures = cluster.registry.counter("failures");
+
+    assertThatThrownBy(() -> new CacheFile(flash, Long.MAX_VALUE, failures))
+        .hasMessageContaining("stripes.cache.folder-bytes");
+
+    new CacheFile(flash, MIB, failures).close();
   }
 }

@@ -1,6 +1,7 @@
 package ninebark.storagenode.stripe;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -29,6 +30,7 @@ import ninebark.erasure.Scheme;
 import ninebark.erasure.checksum.Crc;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Compression;
+import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.RecoveryRecord;
@@ -392,6 +394,47 @@ class UploadPackTest {
 
       assertThat(first.memory().scope().isAlive()).isFalse();
       small.forEach(PackBuffers.Buffer::release);
+    }
+  }
+
+  private StripeWriter writerThatCannotEncrypt() throws IOException {
+    return cluster
+        .store
+        .with(DataCipher.withoutKey())
+        .write(
+            new StripeOwner(1, "a/key", 7, 0),
+            StripeKind.of(TestCluster.RS62),
+            StripeKind.of(LONG_TERM),
+            OptionalLong.of(3 * MIB));
+  }
+
+  @Test
+  void an_upload_whose_blobs_cannot_be_encrypted_fails_and_returns_its_buffer() throws IOException {
+    try (var writer = writerThatCannotEncrypt()) {
+      writer.write(ByteBuffer.wrap(RANDOM, 0, 3 * MIB));
+
+      assertThatThrownBy(writer::finish).hasMessageContaining("no key");
+    }
+
+    assertThat(cluster.store.packBuffers.usedBytes()).isZero();
+  }
+
+  @Test
+  void an_upload_whose_pack_was_lost_during_a_pause_cannot_be_finished() throws IOException {
+    try (var writer = writerThatCannotEncrypt()) {
+      writer.write(ByteBuffer.wrap(RANDOM, 0, MIB + 1));
+      var buffers = cluster.store.packBuffers;
+      assertThat(buffers.acquire(MEMORY_BYTES, false)).as("another upload is refused").isEmpty();
+
+      Waiting.await(
+          () -> {
+            writer.pause();
+            return buffers.usedBytes() == 0;
+          });
+
+      assertThatThrownBy(writer::finish)
+          .isInstanceOf(IOException.class)
+          .hasMessageContaining("no key");
     }
   }
 }

@@ -70,4 +70,20 @@ class HostLookUpsTest {
     assertThat(threadCount).hasValue(1);
     answers.release();
   }
+
+  @Test
+  void unknown_names_are_reported_as_such_and_use_up_no_share() {
+    var unknown =
+        new HostNames(
+            host -> {
+              throw new UnknownHostException(host);
+            },
+            Waiting.TIMEOUT);
+
+    for (int i = 0; i <= HostNames.LOOK_UPS_PER_ACCOUNT; i++) {
+      var host = "host-" + i;
+      assertThatThrownBy(() -> unknown.lookUp(host, "a"))
+          .hasMessage("the name " + host + " cannot be resolved");
+    }
+  }
 }

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import javax.net.ssl.SSLContext;
 import ninebark.storagenode.Uninterruptibly;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -129,5 +130,32 @@ class MemberPortTest {
         released.countDown();
       }
     }
+  }
+
+  @Test
+  void a_port_that_is_taken_is_named_in_the_error() {
+    var taken = InetSocketAddress.createUnresolved("127.0.0.1", port.port());
+
+    assertThatThrownBy(() -> MemberPort.open(taken, new Echo()))
+        .hasMessageStartingWith("cannot listen on 127.0.0.1:" + port.port());
+  }
+
+  @Test
+  void an_unknown_host_is_neither_this_machine_nor_reachable_from_it() {
+    // No name server is asked for this name.
+    var unknown = "[unknown]";
+
+    assertThat(MemberPort.isOwnAddress("127.0.0.1")).isTrue();
+    assertThat(MemberPort.isOwnAddress(unknown)).isFalse();
+    assertThat(MemberPort.ownAddressTowards("127.0.0.1")).contains("127.0.0.1");
+    assertThat(MemberPort.ownAddressTowards(unknown)).isEmpty();
+  }
+
+  @Test
+  void a_peer_without_a_certificate_is_not_accepted() throws Exception {
+    var credentials = member.credentials("node-1", ProcessRole.ALL, Instant.now(), (_, _) -> true);
+    var unproved = SSLContext.getDefault().createSSLEngine().getSession();
+
+    assertThat(credentials.acceptance(unproved).getAsBoolean()).isFalse();
   }
 }

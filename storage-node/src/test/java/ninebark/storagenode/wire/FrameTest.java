@@ -33,6 +33,8 @@ import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.record.RecordCodec;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that frames are decoded as they were sent, and that damaged ones are refused. */
 class FrameTest {
@@ -253,5 +255,13 @@ class FrameTest {
     assertThatThrownBy(() -> new FrameReader(new Collector()).feed(ByteBuffer.wrap(frame)))
         .isInstanceOf(WireFormatException.class)
         .hasMessage("frame: found version 2, expected 1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, cannot be decoded", "2, cannot be decoded", "3, expected kind 1 or 2"})
+  void fields_that_are_no_message_are_an_error_of_the_protocol(int kind, String reason) {
+    assertThatThrownBy(() -> MessageFormat.decode(kind, ByteBuffer.allocate(0)))
+        .isInstanceOf(WireFormatException.class)
+        .hasMessageContaining(reason);
   }
 }

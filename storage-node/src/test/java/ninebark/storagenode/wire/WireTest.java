@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.nio.NioIoHandler;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -809,6 +810,21 @@ class WireTest {
 
     return new ClusterSecurity.MutualTls(
         keys.credentials(name, ProcessRole.ALL, Instant.now(), (_, _) -> isPeerMember.get()));
+  }
+
+  @Test
+  void a_connection_whose_peer_cannot_be_named_is_closed() throws Exception {
+    var server = node(1, 0).server;
+    var security = security("node-1", ProcessRole.STORAGE);
+    var channel = new EmbeddedChannel();
+    var connection = new ServerConnection(server);
+    FrameChannel.install(
+        channel, security, security.server(server.address(), ProcessRole.ALL), connection);
+
+    connection.opened();
+
+    assertThat(channel.isOpen()).isFalse();
+    assertThat(registry.get("ninebark.node.refused").counter().count()).isPositive();
   }
 
   @Test
