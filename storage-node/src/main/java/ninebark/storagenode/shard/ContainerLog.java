@@ -367,6 +367,8 @@ final class ContainerLog {
     }
     long from = number == position.container() ? position.offset() : ContainerFormat.HEADER_BYTES;
     long acknowledged = isIndexed ? containers.endOffset(number) : from;
+    // After a failed fsync, the page cache may have records that will never reach the drive.
+    file.evict(0, file.length() + DiskFile.PAGE_BYTES);
     var scan = ContainerScan.scan(salvaged(file, number), number, from, acknowledged, !last);
     if (scan.damage().stream().anyMatch(gap -> gap.to() > from)) {
       beforeLoss.run();

@@ -61,6 +61,9 @@ public final class SimulatedFiles implements DiskFiles {
 
     boolean failsFsync;
 
+    /** True while the page cache has bytes that a failed fsync has given up. */
+    boolean hasUnstoredBytes;
+
     void requireReadable(long from, long to) throws IOException {
       int bad = badPages.nextSetBit((int) (from / PAGE_BYTES));
       if (from < to && bad >= 0 && (long) bad * PAGE_BYTES < to) {
@@ -97,6 +100,7 @@ public final class SimulatedFiles implements DiskFiles {
 
   private int crashAt = Integer.MAX_VALUE;
   private int failingFsyncs;
+  private boolean refusesTruncation;
   private int failingWrites;
   private int failingPunches;
   private boolean punchesHoles = true;
@@ -148,6 +152,11 @@ public final class SimulatedFiles implements DiskFiles {
   /** Lets the next fsync of one file fail that has a write to store. */
   public synchronized void failFsyncOf(String name) {
     names.get(name).failsFsync = true;
+  }
+
+  /** Lets the truncation of a file fail after its fsync has failed. */
+  public synchronized void setRefusesTruncation(boolean refuses) {
+    refusesTruncation = refuses;
   }
 
   public synchronized void failWrites(int count) {
@@ -512,6 +521,12 @@ public final class SimulatedFiles implements DiskFiles {
     @Override
     public void evict(long from, long to) {
       evictions.add(new ReadAhead((int) from, (int) to));
+      synchronized (SimulatedFiles.this) {
+        if (inode.hasUnstoredBytes && inode.unsynced.isEmpty()) {
+          inode.now = Arrays.copyOf(inode.durable, inode.now.length);
+          inode.hasUnstoredBytes = false;
+        }
+      }
     }
 
     @Override
@@ -602,6 +617,7 @@ public final class SimulatedFiles implements DiskFiles {
         if (failingFsyncs > 0) {
           failingFsyncs--;
           inode.unsynced.clear();
+          inode.hasUnstoredBytes = true;
           throw new IOException("Input/output error");
         }
         for (var change : inode.unsynced) {
@@ -628,6 +644,9 @@ public final class SimulatedFiles implements DiskFiles {
     public void truncate(long length) throws IOException {
       synchronized (SimulatedFiles.this) {
         open();
+        if (refusesTruncation && inode.hasUnstoredBytes) {
+          throw new IOException("Input/output error");
+        }
         inode.now = Arrays.copyOf(inode.now, (int) length);
         inode.unsynced.add(new Unsynced.Length((int) length));
         inode.badPages.clear((int) Math.ceilDiv(length, PAGE_BYTES), Integer.MAX_VALUE);

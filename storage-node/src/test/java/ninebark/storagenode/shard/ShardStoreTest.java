@@ -25,6 +25,8 @@ import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
 import ninebark.storagenode.fixture.Seeds;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ShardStoreTest {
   private static final int BLOCK = BlockChecksums.BLOCK_BYTES;
@@ -498,8 +500,9 @@ class ShardStoreTest {
     disk.store.close();
   }
 
-  @Test
-  void a_copy_whose_fsync_has_failed_does_not_replace_its_shard_after_a_restart()
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_copy_whose_fsync_has_failed_does_not_replace_its_shard_after_a_restart(boolean staysInFile)
       throws IOException {
     var disk = new SimulatedDisk(32);
     disk.files.setPunchesHoles(false);
@@ -508,10 +511,12 @@ class ShardStoreTest {
     }
     disk.store.erase(List.of(SimulatedDisk.key(0), SimulatedDisk.key(1)));
     disk.files.failFsyncOf(ContainerFormat.fileName(2));
+    disk.files.setRefusesTruncation(staysInFile);
     assertThatThrownBy(disk::reclaim).hasMessageContaining("fsync failed");
 
     // Without a reboot, the page cache still has what the drive has refused.
     disk.store.close();
+    disk.files.setRefusesTruncation(false);
     disk.open();
     disk.reclaim();
     disk.crashAndOpen(false);
