@@ -422,6 +422,16 @@ record RequestAuthorizer(
   }
 
   @Override
+  public void authorizeUnder(Bucket current, S3Request sent) throws IOException {
+    var request = sent.recentlyAuthorized();
+    authorize(
+        ConditionSource.of(request, request.operation(), Optional.of(current), Optional.empty()),
+        request.operation().action(),
+        request.bucketName(),
+        Optional.empty());
+  }
+
+  @Override
   public void authorizeBucket(S3Request sent, S3Operation operation) throws IOException {
     var request = sent.recentlyAuthorized();
     authorize(

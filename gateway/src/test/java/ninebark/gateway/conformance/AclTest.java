@@ -2,6 +2,7 @@ package ninebark.gateway.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -401,5 +402,24 @@ class AclTest {
         .isEqualTo("403 AccessDenied");
     // With the setting ObjectWriter, S3 assigns anonymous objects to the anonymous account.
     assertThat(owner("/writer2", "a")).isEqualTo("65a011a29cdf8ec533ec3d1ccaae921c");
+  }
+
+  @Test
+  void a_grantee_cannot_undo_its_removal_by_a_request_that_it_has_held_open() throws IOException {
+    var bucket = aclBucket("held", "ObjectWriter");
+    assertThat(http.put(bucket + "/o", "x").status()).isEqualTo(200);
+    var shared = document(TestStore.ROOT.value(), grant(TestStore.OTHER.value(), "FULL_CONTROL"));
+    for (var target : List.of(bucket, bucket + "/o")) {
+      assertThat(http.put(target + "?acl", shared).status()).isEqualTo(200);
+      var held =
+          SignedHttp.other(store)
+              .putSlowly(
+                  target + "?acl",
+                  shared,
+                  "content-type: text/xml",
+                  () -> http.put(target + "?acl", "", "x-amz-acl: private"));
+      assertThat(held.outcome()).as(target).isEqualTo("403 AccessDenied");
+      assertThat(grantsOf(target)).containsExactly(OWNER_GRANT);
+    }
   }
 }

@@ -479,4 +479,21 @@ class EndedRightsTest {
       server.close(Duration.ZERO);
     }
   }
+
+  @Test
+  void a_bucket_policy_that_is_held_open_does_not_replace_the_one_that_ends_its_right()
+      throws IOException {
+    var own =
+        policy(statement("Allow", "s3:GetObject", ", \"Principal\": {\"AWS\": \"" + name + "\"}"));
+    var tags = "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>";
+    assertThat(
+            slowly("PUT", bucket + "?policy", own, () -> root.put(bucket + "?tagging", tags))
+                .outcome())
+        .isEqualTo("204");
+    assertThat(
+            slowly("PUT", bucket + "?policy", own, () -> denyInBucketPolicy("s3:PutBucketPolicy"))
+                .outcome())
+        .isEqualTo("403 AccessDenied");
+    assertThat(root.get(bucket + "?policy").text()).contains("Deny");
+  }
 }

@@ -144,6 +144,11 @@ public final class SignedHttp {
     }
   }
 
+  /** Returns the same client for another gateway. */
+  public SignedHttp at(int otherPort) {
+    return new SignedHttp(otherPort, signer);
+  }
+
   /** Sends the bytes of a request, with one char for each. */
   static Response sendAsIs(TestStore store, String request) {
     try (var socket = TestStore.connect(store.port())) {

@@ -49,6 +49,9 @@ public interface ResourceAuthorizer {
   /** Authorizes an action on the bucket that the request addresses or creates. */
   void authorizeBucket(S3Request request, String action) throws IOException;
 
+  /** Authorizes the request again under newer settings of its bucket. */
+  void authorizeUnder(Bucket current, S3Request request) throws IOException;
+
   /** Authorizes the request as if it were another operation on its bucket. */
   void authorizeBucket(S3Request request, S3Operation operation) throws IOException;
 

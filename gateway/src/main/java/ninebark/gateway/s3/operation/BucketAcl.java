@@ -1,6 +1,7 @@
 package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
+import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.protocol.document.AccessControlList;
 import ninebark.gateway.protocol.document.ObjectOwnership;
@@ -22,12 +23,8 @@ record BucketAcl(Backend backend) {
     var acls = new Acls(backend);
     acls.requireAcls(request);
     var acl = acls.replacement(request, AccessControlList.Resource.BUCKET, bucket.owner());
-    var name = AccessControlList.KIND.name();
-    if (acl.grants().isEmpty()) {
-      new BucketSettings(backend).remove(request, name);
-    } else {
-      new BucketSettings(backend).store(request, name, acl.text());
-    }
+    var text = Optional.of(acl.text()).filter(_ -> !acl.grants().isEmpty());
+    new BucketSettings(backend).replaceRights(request, AccessControlList.KIND.name(), text);
     return S3Response.ok();
   }
 

@@ -1,6 +1,7 @@
 package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
+import java.util.Optional;
 import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.access.policy.PrincipalText;
 import ninebark.gateway.http.error.S3Error;
@@ -48,7 +49,7 @@ record BucketPolicy(Backend backend) {
               + CONFIRMATION
               + ": true (--confirm-remove-self-bucket-access).");
     }
-    new BucketSettings(backend).store(request, Policy.KIND.name(), stored);
+    new BucketSettings(backend).replaceRights(request, Policy.KIND.name(), Optional.of(stored));
     return S3Response.noContent();
   }
 

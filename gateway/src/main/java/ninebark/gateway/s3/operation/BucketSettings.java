@@ -6,6 +6,7 @@ import static ninebark.gateway.http.xml.XmlShape.required;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
@@ -21,6 +22,7 @@ import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.parameter.ObjectTags;
 import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
+import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 
 /**
@@ -29,6 +31,9 @@ import ninebark.metadata.Reply;
  */
 public record BucketSettings(Backend backend) {
   static final String XML = "application/xml";
+
+  /** Each retry means that another change of the bucket has succeeded. */
+  private static final int MAX_ATTEMPTS = 100;
 
   <T> Operation put(DocumentKind<T> kind) {
     return request -> {
@@ -158,6 +163,35 @@ public record BucketSettings(Backend backend) {
 
   void store(S3Request request, DocumentName name, String text) throws IOException {
     change(request, backend, new Command.PutDocument(request.bucket().id(), name, text), "");
+  }
+
+  /**
+   * Replaces a document that can grant the right to replace it. The request must be allowed by the
+   * very settings that it replaces, because a client that always keeps such a request open could
+   * otherwise undo each revocation.
+   *
+   * @param text empty to delete the document
+   */
+  void replaceRights(S3Request request, DocumentName name, Optional<String> text)
+      throws IOException {
+    var bucket = request.bucket();
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      switch (backend.submit(
+          new Command.ReplaceDocument(bucket.id(), bucket.epoch(), name, text))) {
+        case Reply.ReplaceDocument.Replaced() -> {
+          return;
+        }
+        case Reply.ReplaceDocument.BucketChanged() -> {}
+        case Reply.ReplaceDocument.TooManyDocuments(int limit) -> throw tooManyDocuments(limit);
+      }
+      bucket =
+          backend
+              .query(new Query.FindBucket(bucket.name()))
+              .filter(found -> found.id().equals(request.bucket().id()))
+              .orElseThrow(request::noSuchBucket);
+      backend.authorizer().authorizeUnder(bucket, request);
+    }
+    throw S3Error.OPERATION_ABORTED.exception();
   }
 
   /** Deletes a document. Sends no command if the bucket has none. */

@@ -36,6 +36,10 @@ record ObjectAcl(Backend backend) {
     var info = requested.info(backend);
     backend.authorizer().authorize(request, Access.toTarget(request), bucket, info);
     var acl = acls.replacement(request, AccessControlList.Resource.OBJECT, info.owner());
+    // The client decides how long its body takes, and may have lost its grant meanwhile.
+    backend
+        .authorizer()
+        .authorize(request, Access.toTarget(request), bucket, requested.info(backend));
     var reply =
         backend.submit(
             new Command.SetGrants(

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import ninebark.gateway.access.federation.LdapDirectory;
 import ninebark.gateway.access.federation.ProviderRoute;
 import ninebark.gateway.access.identities.FederatedLogin;
@@ -114,11 +115,27 @@ public final class IamApi {
       Instant now,
       AuditedCall call) {
     /**
-     * Verifies the signature and returns the principal.
+     * Verifies the signature, and returns a source of the principal that verifies it again if the
+     * identities have changed since. A change waits for others and is retried after them, so a
+     * client that keeps sending changes could otherwise undo the revocation of its own right.
      *
      * @param service as in the credential scope
      */
-    public Principal.Authenticated principal(SignatureVerifier verifier, String service) {
+    public Supplier<Principal.Authenticated> sender(
+        Identities identities, SignatureVerifier verifier, String service) {
+      long epoch = identities.epoch();
+      var first = principal(verifier, service);
+      return () -> {
+        var current = identities.epoch() == epoch ? first : principal(verifier, service);
+        if (!current.account().equals(first.account())) {
+          // The key was deleted, and another account has added it.
+          throw S3Error.INVALID_ACCESS_KEY_ID.exception();
+        }
+        return current;
+      };
+    }
+
+    private Principal.Authenticated principal(SignatureVerifier verifier, String service) {
       var principal =
           verifier
               .verifyWithBody(
@@ -174,12 +191,16 @@ public final class IamApi {
       var _ = identities.refresh();
       var parameters = parameters(request);
       // A login is authenticated by its token or password, never by a signature.
-      var caller =
-          federatedLogin
-              .caller(parameters, request.origin().client(), request.now())
-              .orElseGet(() -> request.principal(verifier, serviceName));
-      request.call().setPrincipal(caller);
-      return run(serviceName, service, request, parameters, caller);
+      var login = federatedLogin.caller(parameters, request.origin().client(), request.now());
+      login.ifPresent(request.call()::setPrincipal);
+      return run(
+          serviceName,
+          service,
+          request,
+          parameters,
+          login.isPresent()
+              ? login::orElseThrow
+              : request.sender(identities, verifier, serviceName));
     } catch (IamException refused) {
       return error(service, request, refused);
     } catch (S3Exception refused) {
@@ -195,24 +216,29 @@ public final class IamApi {
         .orElseThrow(() -> IamException.invalid("The request is not form-encoded."));
   }
 
+  /**
+   * @param sender returns the caller according to the newest identities
+   */
   private S3Response run(
       String serviceName,
       Service service,
       Request request,
       QueryParameters parameters,
-      Principal.Authenticated caller)
+      Supplier<Principal.Authenticated> sender)
       throws IOException {
+    var account = sender.get().account();
     var name = parameters.first("Action").orElse("");
     var action = service.actions().get(name);
     if (action == null) {
       throw new IamException(
           400, "InvalidAction", "Could not find operation " + name + " in this store.");
     }
-    var conditions = conditions(request, parameters, caller);
     var document =
         identities.change(
-            caller.account(),
+            account,
             draft -> {
+              var caller = sender.get();
+              var conditions = conditions(request, parameters, caller);
               var xml =
                   XmlWriter.document(name + "Response", service.namespace(), 1024)
                       .open(name + "Result");

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import ninebark.gateway.access.identities.IamException;
 import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.access.identities.SecretBox;
@@ -61,7 +62,7 @@ public final class OrganizationsApi {
     try {
       // Before the signature is verified, so that a new access key works at once on every gateway.
       var _ = identities.refresh();
-      return response(200, run(request, request.principal(verifier, SERVICE)));
+      return response(200, run(request, request.sender(identities, verifier, SERVICE)));
     } catch (IamException refused) {
       return error(request, refused.status(), refused.code(), refused.getMessage());
     } catch (S3Exception refused) {
@@ -78,7 +79,7 @@ public final class OrganizationsApi {
     }
   }
 
-  private ObjectNode run(IamApi.Request request, Principal.Authenticated caller)
+  private ObjectNode run(IamApi.Request request, Supplier<Principal.Authenticated> sender)
       throws IOException {
     var target = request.headers().first("x-amz-target").orElse("");
     var name = target.startsWith(TARGET_PREFIX) ? target.substring(TARGET_PREFIX.length()) : target;
@@ -87,11 +88,12 @@ public final class OrganizationsApi {
       throw new IamException(
           400, "UnsupportedAPIEndpointException", "The action '" + name + "' is not supported.");
     }
-    authorize(request, caller, name);
+    authorize(request, sender.get(), name);
     var parameters = parse(request.body());
     return identities.change(
         identities.accounts().owner().id(),
         draft -> {
+          authorize(request, sender.get(), name);
           var response = JSON.createObjectNode();
           action.run(new OrganizationsCall(parameters, response, draft, secrets, request.now()));
           return response;

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.access.sigv4.SignatureVerifier;
@@ -56,7 +57,7 @@ public final class KmsApi {
     try {
       // Before the signature is verified, so that a new access key works at once on every gateway.
       var _ = identities.refresh();
-      return response(200, run(request, request.principal(verifier, SERVICE)));
+      return response(200, run(request, request.sender(identities, verifier, SERVICE)));
     } catch (KmsException refused) {
       return error(request, refused);
     } catch (S3Exception refused) {
@@ -64,7 +65,7 @@ public final class KmsApi {
     }
   }
 
-  private ObjectNode run(IamApi.Request request, Principal.Authenticated caller)
+  private ObjectNode run(IamApi.Request request, Supplier<Principal.Authenticated> sender)
       throws IOException {
     var target = request.headers().first("x-amz-target").orElse("");
     var name = target.startsWith(TARGET_PREFIX) ? target.substring(TARGET_PREFIX.length()) : target;
@@ -73,13 +74,14 @@ public final class KmsApi {
       throw KmsException.unsupported("The action '" + name + "' is not supported.");
     }
     var parameters = parse(request.body());
-    var global =
-        new RequestConditionValues(
-            ConditionSource.withoutBucket(
-                caller, request.headers(), request.origin(), request.now()));
     return identities.change(
-        caller.account(),
+        sender.get().account(),
         draft -> {
+          var caller = sender.get();
+          var global =
+              new RequestConditionValues(
+                  ConditionSource.withoutBucket(
+                      caller, request.headers(), request.origin(), request.now()));
           var response = JSON.createObjectNode();
           action.run(
               new KmsCall(

@@ -210,7 +210,8 @@ public final class MinioApi {
     }
     // Before the signature is verified, so that a new access key works at once on every gateway.
     var _ = identities.refresh();
-    var caller = request.principal(verifier, "s3");
+    var sender = request.sender(identities, verifier, "s3");
+    var caller = sender.get();
     var name = path.startsWith(ADMIN + VERSION) ? path.substring((ADMIN + VERSION).length()) : "";
     var route = request.method() + " " + name;
     var endpoint =
@@ -232,7 +233,7 @@ public final class MinioApi {
             QueryParameters.parse(request.target().query(), MAX_PARAMETERS)
                 .orElseThrow(S3Error.INVALID_URI::exception),
             request.body(),
-            caller,
+            sender,
             secretKey,
             conditions,
             identities,

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.gateway.access.Authorizer;
 import ninebark.gateway.access.identities.IamException;
@@ -35,6 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
  * One call of MinIO's admin API. Threads: one.
  *
  * @param host the address to which the client sent the request
+ * @param authentication returns the caller according to the newest identities, or refuses it
  * @param secretKey of the caller, under which some bodies are encrypted
  * @param conditions the values that policies can test
  * @param isAuthorized set once a right was required; without it, the call changes nothing and gets
@@ -45,7 +47,7 @@ record MinioCall(
     String host,
     QueryParameters parameters,
     byte[] body,
-    Principal.Authenticated caller,
+    Supplier<Principal.Authenticated> authentication,
     String secretKey,
     ConditionValues conditions,
     Identities identities,
@@ -62,7 +64,11 @@ record MinioCall(
   /** Omits the secret key. */
   @Override
   public String toString() {
-    return "MinioCall[" + caller.accessKeyId() + "]";
+    return "MinioCall[" + host + "]";
+  }
+
+  Principal.Authenticated caller() {
+    return authentication.get();
   }
 
   static ObjectNode object() {
@@ -138,7 +144,7 @@ record MinioCall(
         host,
         parameters,
         body,
-        caller,
+        authentication,
         secretKey,
         key -> key.equals(MinioPolicy.ACTION_KEY) ? List.of(minioAction) : conditions.of(key),
         identities,
@@ -161,13 +167,14 @@ record MinioCall(
           403,
           "AccessDenied",
           "User: %s is not authorized to perform: %s on resource: %s %s"
-              .formatted(caller.caller().arn(), access.action(), access.resource(), denial.get()));
+              .formatted(
+                  caller().caller().arn(), access.action(), access.resource(), denial.get()));
     }
   }
 
   /** Requires a right on the store, which only users of the account that owns it can have. */
   void authorize(AdminAction action) {
-    if (!identities.ownsStore(caller.account())) {
+    if (!identities.ownsStore(caller().account())) {
       throw new IamException(403, "AccessDenied", "The store belongs to another account.");
     }
     authorize(action.iamName(), "*");
@@ -178,13 +185,13 @@ record MinioCall(
    * names the resource is decrypted and parsed, and does not replace {@link #authorize}.
    */
   void refuseWithoutAny(String... actions) {
-    var permissions = caller.holder().permissions();
+    var permissions = caller().holder().permissions();
     if (permissions.isPresent() && Stream.of(actions).noneMatch(permissions.get()::mayAllow)) {
       throw new IamException(
           403,
           "AccessDenied",
           "User: %s is not authorized to perform: %s because no identity-based policy allows it"
-              .formatted(caller.caller().arn(), String.join(" or ", actions)));
+              .formatted(caller().caller().arn(), String.join(" or ", actions)));
     }
   }
 
@@ -193,7 +200,7 @@ record MinioCall(
     var decision =
         Authorizer.decide(
             new Authorizer.AccessRequest(
-                caller, access.action(), access.resource(), access.conditions(conditions)));
+                caller(), access.action(), access.resource(), access.conditions(conditions)));
     return decision instanceof Authorizer.Decision.Deny(_, var reason)
         ? Optional.of(reason)
         : Optional.empty();
@@ -202,7 +209,7 @@ record MinioCall(
   /** Reads or changes the identities of the caller's account, as one change. */
   <T> T change(Function<MinioUsers, T> action) throws IOException {
     return identities.change(
-        caller.account(),
+        caller().account(),
         draft -> {
           var result = action.apply(minioUsers(draft));
           requireAuthorized();
