@@ -390,10 +390,7 @@ public final class Authorizer {
       case ROLE ->
           permissions.isWithinLimits(
               caller, request.action(), request.resource(), request.conditions());
-      case CALLER ->
-          holder.userName().isEmpty()
-              || permissions.isWithinSessionPolicies(
-                  caller, request.action(), request.resource(), request.conditions());
+      case CALLER -> holder.mayUseGrant(request.action(), request.resource(), request.conditions());
     };
   }
 }

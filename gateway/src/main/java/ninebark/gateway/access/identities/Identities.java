@@ -380,7 +380,8 @@ public final class Identities
 
   /**
    * Runs an action on the identities of an account and commits its changes. The action is retried
-   * if another change was committed meanwhile.
+   * if another change was committed meanwhile. That change may be a revocation, so an action for a
+   * client must itself authenticate and authorize that client.
    */
   public <T> T change(AccountId account, Function<IdentityDraft, T> action) throws IOException {
     return commit(
@@ -850,7 +851,10 @@ public final class Identities
 
   private OpenedSession open(String token, IdentitySnapshot snapshot) {
     var session = session(token, snapshot).orElseThrow(S3Error.INVALID_TOKEN::exception);
-    var end = endOf(session.permanentKey(), snapshot).orElseThrow(S3Error.INVALID_TOKEN::exception);
+    var end =
+        endOf(session.permanentKey(), snapshot)
+            .filter(_ -> hasItsKey(session, snapshot))
+            .orElseThrow(S3Error.INVALID_TOKEN::exception);
     var account =
         snapshot.accounts().named(session.account()).orElseThrow(S3Error.INVALID_TOKEN::exception);
     var holder = KeyHolders.ofSession(account, session, snapshot);
@@ -858,6 +862,22 @@ public final class Identities
         session,
         accessKey(account, session.accessKeyId(), session.secret(), holder),
         end.isBefore(session.expires()) ? end : session.expires());
+  }
+
+  /**
+   * Returns false if the key that began a session has become another one, or if its account is
+   * closed. The policies of a closed account refuse only the sessions in that account.
+   */
+  private boolean hasItsKey(Session session, IdentitySnapshot snapshot) {
+    var id = session.permanentKey();
+    boolean isSuspended =
+        snapshot
+            .ownerOfAccessKey(id)
+            .map(IamResourceFormat::accountOf)
+            .filter(account -> !account.equals(session.account()) && snapshot.isClosed(account))
+            .isPresent();
+    return !isSuspended
+        && (session.proof().isEmpty() || session.proof().equals(snapshot.proofOf(id, secrets)));
   }
 
   /** Returns when a permanent key stops working; empty if it does not exist or is not active. */

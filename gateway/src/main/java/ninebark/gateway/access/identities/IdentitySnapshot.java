@@ -270,6 +270,41 @@ public final class IdentitySnapshot {
     return Optional.ofNullable(indexes.rowsByKey.get(accessKeyId));
   }
 
+  /**
+   * Returns a new session that ends when its permanent key gets another secret or another holder.
+   */
+  public Session bound(Session session, SecretBox secrets) {
+    return proofOf(session.permanentKey(), secrets).map(session::withProof).orElse(session);
+  }
+
+  /**
+   * Returns the {@linkplain Session#proofOf proof} of an access key; empty if there is no such key.
+   */
+  Optional<String> proofOf(String accessKeyId, SecretBox secrets) {
+    var configured = accounts.find(accessKeyId);
+    if (configured.isPresent()) {
+      return Optional.of(Session.proofOf(owner.id().number(), "", configured.get().secret()));
+    }
+    return ownerOfAccessKey(accessKeyId)
+        .flatMap(
+            row -> {
+              var holder = find(row).orElseThrow();
+              return holder
+                  .accessKey(accessKeyId)
+                  .flatMap(key -> secrets.open(SecretBox.Purpose.ACCESS_KEY, key.sealedSecret()))
+                  .map(
+                      secret ->
+                          Session.proofOf(IamResourceFormat.accountOf(row), holder.id, secret));
+            });
+  }
+
+  /** Returns true if the account with this number is closed. */
+  boolean isClosed(String account) {
+    return find(IamResourceFormat.rowName(account, Kind.MEMBER, account))
+        .filter(found -> ((IamResource.Member) found).closed)
+        .isPresent();
+  }
+
   /** Returns true if there is an identity provider with this unique id. */
   boolean hasProvider(String id) {
     return indexes.providers.contains(id);

@@ -1,6 +1,7 @@
 package ninebark.gateway.access.identities;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -103,9 +104,18 @@ public final class KeyHolders {
         account,
         (Role) holder,
         session.name(),
-        session.tags(),
+        tagsOf((Role) holder, session),
         Optional.of(session.origin()),
         session.policies().isEmpty() ? own : limited(own, session.policies(), snapshot));
+  }
+
+  /** A tag of the session replaces the role's tag of that name, whatever its case. */
+  private static Map<String, String> tagsOf(Role role, Session session) {
+    var tags = new HashMap<>(role.tags);
+    tags.keySet()
+        .removeIf(name -> session.tags().keySet().stream().anyMatch(name::equalsIgnoreCase));
+    tags.putAll(session.tags());
+    return tags;
   }
 
   private static KeyHolder ofRoot(Account account, Session session, IdentitySnapshot snapshot) {

@@ -1,9 +1,13 @@
 package ninebark.gateway.access.identities;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import ninebark.erasure.checksum.Sha256;
 import ninebark.gateway.access.principal.KeyHolder;
 
 /**
@@ -46,8 +50,49 @@ public record Session(
   /** The longest time for which AWS issues tokens. */
   public static final Duration LONGEST = Duration.ofHours(36);
 
+  /**
+   * Name under which {@link #claims} has the {@linkplain #proofOf proof} of the permanent key, so
+   * that gateways of release 0.4.0 can read the token. Policies do not see it.
+   */
+  private static final String PROOF = "ninebark:proof";
+
+  /**
+   * Returns what identifies a permanent key apart from its id. Clients of MinIO choose their ids,
+   * so anybody can take that of a deleted key, and a key can get a new secret.
+   */
+  static String proofOf(String account, String holderId, String secret) {
+    var text = String.join("\n", account, holderId, secret);
+    return Sha256.hex(text.getBytes(StandardCharsets.UTF_8)).substring(0, 32);
+  }
+
+  /** Returns the same credentials, which work only while their permanent key has this proof. */
+  Session withProof(String proof) {
+    var all = new HashMap<>(claims);
+    all.put(PROOF, List.of(proof));
+    return new Session(
+        accessKeyId,
+        secret,
+        account,
+        row,
+        holderId,
+        name,
+        policies,
+        tags,
+        all,
+        issued,
+        expires,
+        permanentKey);
+  }
+
+  /** Empty after a login with an identity provider, and for sessions of release 0.4.0. */
+  Optional<String> proof() {
+    return claims.getOrDefault(PROOF, List.of()).stream().findFirst();
+  }
+
   KeyHolder.Token origin() {
-    return new KeyHolder.Token(issued, permanentKey, claims);
+    var tested = new HashMap<>(claims);
+    tested.remove(PROOF);
+    return new KeyHolder.Token(issued, permanentKey, tested);
   }
 
   /** Returns the same credentials with another end. */

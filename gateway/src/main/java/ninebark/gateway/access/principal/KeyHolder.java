@@ -135,6 +135,15 @@ public record KeyHolder(
     return controls.tests(keyPrefix) || permissions.map(own -> own.tests(keyPrefix)).orElse(false);
   }
 
+  /**
+   * Returns true if the holder may use what the policy of a resource grants to it by name. A grant
+   * to a user does not widen the policy of the user's access key or session.
+   */
+  public boolean mayUseGrant(String action, String resource, ConditionValues request) {
+    return userName.isEmpty()
+        || permissions.orElseThrow().isWithinSessionPolicies(caller, action, resource, request);
+  }
+
   /** Evaluates the policies of the holder and its account, but not those of the resource. */
   public Permissions.Decision evaluate(String action, String resource, ConditionValues request) {
     var own = evaluateOwn(action, resource, request);

@@ -418,7 +418,9 @@ final class SessionActions {
     return switch (holder.evaluate(action, roleArn, conditions)) {
       case Permissions.Decision.Allowed() -> true;
       case Permissions.Decision.ImplicitDeny _ ->
-          account.equals(caller.account().number()) && match == Policy.Match.CALLER;
+          account.equals(caller.account().number())
+              && match == Policy.Match.CALLER
+              && holder.mayUseGrant(action, roleArn, conditions);
       case Permissions.Decision.ExplicitDeny _ -> false;
     };
   }
@@ -470,7 +472,9 @@ final class SessionActions {
         .open("Credentials")
         .text("AccessKeyId", session.accessKeyId())
         .text("SecretAccessKey", session.secret())
-        .text("SessionToken", session.seal(call.secrets()));
+        .text(
+            "SessionToken",
+            call.draft().base().bound(session, call.secrets()).seal(call.secrets()));
     call.writeTime("Expiration", session.expires());
     call.response().close("Credentials");
   }

@@ -137,9 +137,14 @@ final class MinioUsers {
   /** Returns the draft's own copy of a user, which is created if it is the root user's. */
   User editOrCreate(User user) {
     if (!draft.has(Kind.USER, user.name)) {
-      draft.add(user, user.name, call.now());
-      // The same at two sites, which then share the keys.
-      user.id = user.name;
+      // The id is the same at two sites, which then share the keys. Policies name users by their
+      // ids,
+      // so only the store's own account keeps the one that release 0.4.0 gave to all accounts.
+      draft.addWithDerivedId(user, user.name, call.now());
+      if (call.identities().ownsStore(call.caller().account())
+          && allUsers().stream().noneMatch(other -> other.id.equals(ROOT_KEYS))) {
+        user.id = ROOT_KEYS;
+      }
     }
     return edit(user);
   }
