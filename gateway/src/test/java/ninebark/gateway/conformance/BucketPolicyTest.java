@@ -645,4 +645,23 @@ class BucketPolicyTest {
       assertThat(author.put("/policy?policy", policy(READ_OPEN)).status()).isEqualTo(204);
     }
   }
+
+  @Test
+  void a_condition_on_grants_sees_all_lines_of_a_repeated_header() {
+    var owner = SignedHttp.root(store);
+    owner.put("/repeated", "", "x-amz-object-ownership: ObjectWriter");
+    owner.delete("/repeated?publicAccessBlock");
+    var policy =
+        """
+      {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject",
+       "Resource": "arn:aws:s3:::repeated/*",
+       "Condition": {"StringLike": {"s3:x-amz-grant-read": "*AllUsers*"}}}}
+      """;
+    assertThat(owner.put("/repeated?policy", policy).status()).isEqualTo(204);
+    var harmless = "x-amz-grant-read: id=" + TestStore.OTHER;
+    var everyone = "x-amz-grant-read: uri=http://acs.amazonaws.com/groups/global/AllUsers";
+    assertThat(owner.put("/repeated/k", "x", harmless).outcome()).isEqualTo("200");
+    assertThat(owner.put("/repeated/k", "x", harmless, everyone).outcome())
+        .isEqualTo("403 AccessDenied");
+  }
 }

@@ -244,4 +244,14 @@ class MinioExtensionsTest {
     assertThat(http.put("/held?policy", policy).status()).isEqualTo(204);
     assertThat(http.put("/held/k", "x", headers).status()).isEqualTo(403);
   }
+
+  @Test
+  void a_forced_deletion_does_not_ignore_a_condition() {
+    TestBuckets.make(http, "conditional");
+    http.put("/conditional/a", "x");
+    assertThat(
+            http.delete("/conditional/a", FORCE, "if-match: \"" + "0".repeat(32) + "\"").outcome())
+        .isEqualTo("501 NotImplemented");
+    assertThat(keys("conditional")).containsExactly("a");
+  }
 }

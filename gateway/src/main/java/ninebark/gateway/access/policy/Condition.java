@@ -207,9 +207,10 @@ sealed interface Condition {
       if (isNegated || ifExists || quantifier == Quantifier.ALL || !comparison.isFixed()) {
         return false;
       }
+      // All clients without credentials have the user id "anonymous".
       return comparison instanceof Comparison.Addresses
           ? key.equals("aws:sourceip")
-          : CALLER_KEYS.contains(key);
+          : CALLER_KEYS.contains(key) && values.stream().noneMatch("anonymous"::equalsIgnoreCase);
     }
   }
 

@@ -160,11 +160,11 @@ public enum ConditionKey {
 
   // Access control lists.
   ACL("s3:x-amz-acl", acls(), attribute("x-amz-acl")),
-  GRANT_FULL_CONTROL("s3:x-amz-grant-full-control", acls(), attribute("x-amz-grant-full-control")),
-  GRANT_READ("s3:x-amz-grant-read", acls(), attribute("x-amz-grant-read")),
-  GRANT_READ_ACP("s3:x-amz-grant-read-acp", acls(), attribute("x-amz-grant-read-acp")),
-  GRANT_WRITE("s3:x-amz-grant-write", acls(), attribute("x-amz-grant-write")),
-  GRANT_WRITE_ACP("s3:x-amz-grant-write-acp", acls(), attribute("x-amz-grant-write-acp")),
+  GRANT_FULL_CONTROL("s3:x-amz-grant-full-control", acls(), grantees("x-amz-grant-full-control")),
+  GRANT_READ("s3:x-amz-grant-read", acls(), grantees("x-amz-grant-read")),
+  GRANT_READ_ACP("s3:x-amz-grant-read-acp", acls(), grantees("x-amz-grant-read-acp")),
+  GRANT_WRITE("s3:x-amz-grant-write", acls(), grantees("x-amz-grant-write")),
+  GRANT_WRITE_ACP("s3:x-amz-grant-write-acp", acls(), grantees("x-amz-grant-write-acp")),
 
   // The created bucket.
   LOCATION_CONSTRAINT(
@@ -499,6 +499,15 @@ public enum ConditionKey {
   private static Values condition(String name) {
     return optional(
         source -> source.headers().first(name).or(() -> attributes(source).first(name)));
+  }
+
+  /** Returns the grantees in all lines of a header, because the ACL gets them all. */
+  private static Values grantees(String name) {
+    return optional(
+        source ->
+            Optional.of(attributes(source).all(name))
+                .filter(lines -> !lines.isEmpty())
+                .map(lines -> String.join(",", lines)));
   }
 
   /** Returns an attribute of the written object, which a request can set by a header. */

@@ -22,6 +22,9 @@ record DeleteObject(Backend backend) implements Operation {
   @Override
   public S3Response handle(S3Request request) throws IOException {
     if (ForceDelete.isRequested(request)) {
+      if (!(Conditions.deletePrecondition(request.headers()) instanceof Precondition.None)) {
+        throw S3Error.NOT_IMPLEMENTED.because("A forced deletion cannot have a condition.");
+      }
       new ForceDelete(backend).deleteTree(request);
       return S3Response.noContent();
     }

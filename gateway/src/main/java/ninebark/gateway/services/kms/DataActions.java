@@ -33,7 +33,7 @@ final class DataActions {
     call.requireDefault(ALGORITHM, KeyActions.KEY_SPEC);
     var plaintext = call.bytes("Plaintext", MAX_PLAINTEXT_BYTES);
     var context = call.context(CONTEXT);
-    var key = usable(call, call.key());
+    var key = usable(call, call.key("KeyId", call.action(), context));
     call.response().put("KeyId", key.arn).put(ALGORITHM, KeyActions.KEY_SPEC);
     write(call, "CiphertextBlob", encrypt(call, key, context, plaintext));
   }
@@ -81,7 +81,7 @@ final class DataActions {
             .or(() -> bytes)
             .orElseThrow();
     var context = call.context(CONTEXT);
-    var key = usable(call, call.key());
+    var key = usable(call, call.key("KeyId", call.action(), context));
     var dataKey = random(length);
     call.response().put("KeyId", key.arn);
     write(call, "CiphertextBlob", encrypt(call, key, context, dataKey));

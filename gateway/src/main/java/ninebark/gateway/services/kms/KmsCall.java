@@ -93,8 +93,14 @@ record KmsCall(
     return all;
   }
 
-  /** Returns the tags of the parameter {@code Tags}. */
+  /**
+   * Returns the tags of the parameter {@code Tags}. An action that sets no tags has none, so that
+   * the parameter cannot satisfy a condition there.
+   */
   Map<String, String> tags() {
+    if (!action.equals("CreateKey") && !action.equals("TagResource")) {
+      return Map.of();
+    }
     var tags = new LinkedHashMap<String, String>();
     for (var tag : list("Tags")) {
       tags.put(tag.path("TagKey").asString(""), tag.path("TagValue").asString(""));
@@ -162,7 +168,7 @@ record KmsCall(
    * action. It must not be changed.
    */
   KmsKey key() {
-    return key("KeyId", action, context("EncryptionContext"));
+    return key("KeyId", action, new TreeMap<>());
   }
 
   KmsKey key(String parameter, String permission, SortedMap<String, String> context) {
@@ -239,7 +245,10 @@ record KmsCall(
           case "kms:keyspec" -> List.of(KeyActions.KEY_SPEC);
           case "kms:keyusage" -> List.of(KeyActions.KEY_USAGE);
           case "kms:keyorigin" -> List.of(KeyActions.KEY_ORIGIN);
-          case "aws:tagkeys" -> List.copyOf(tags().keySet());
+          case "aws:tagkeys" ->
+              action.equals("UntagResource")
+                  ? list("TagKeys").stream().map(each -> each.asString("")).toList()
+                  : List.copyOf(tags().keySet());
           default -> {
             var pairs =
                 Map.of(

@@ -298,6 +298,7 @@ class PolicyTest {
         "{'Effect':'Allow','Principal':'*','Action':'s3:GetObject','Resource':'arn:aws:s3:::bucket/*','Condition':{'StringLike':{'aws:PrincipalAccount':'1*'}}}|true",
         "{'Effect':'Allow','Principal':'*','Action':'s3:GetObject','Resource':'arn:aws:s3:::bucket/*','Condition':{'StringEquals':{'aws:UserAgent':'secret'}}}|true",
         "{'Effect':'Allow','Principal':'*','Action':'s3:GetObject','Resource':'arn:aws:s3:::bucket/*','Condition':{'ArnLike':{'aws:PrincipalArn':'arn:aws:iam::b:root'}}}|false",
+        "{'Effect':'Allow','Principal':'*','Action':'s3:GetObject','Resource':'arn:aws:s3:::bucket/*','Condition':{'StringEqualsIgnoreCase':{'aws:userid':['AIDA1','Anonymous']}}}|true",
         "{'Effect':'Deny','Principal':'*','Action':'s3:GetObject','Resource':'arn:aws:s3:::bucket/*'}|false",
         "{'Effect':'Allow','Principal':{'AWS':'bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb'},'Action':'s3:GetObject','Resource':'arn:aws:s3:::bucket/*'}|false"
       })

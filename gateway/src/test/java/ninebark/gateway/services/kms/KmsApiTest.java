@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.conformance.SignedHttp;
@@ -404,5 +405,44 @@ class KmsApiTest {
     assertThat(http.send("PUT", "/minio/admin/v3/import-iam", archive.bytes()).status())
         .isEqualTo(200);
     assertThat(kms.decrypt(r -> r.ciphertextBlob(encrypted)).plaintext()).isEqualTo(text);
+  }
+
+  @Test
+  void a_parameter_that_an_action_does_not_read_satisfies_no_condition() {
+    var key = create().keyId();
+    var conditions =
+        """
+      "Effect":"Allow","Action":"kms:*","Resource":"*",
+      "Condition":{"StringEquals":{"kms:EncryptionContext:team":"red"}}},
+      {"Effect":"Allow","Action":"kms:*","Resource":"*",
+      "Condition":{"StringEquals":{"aws:RequestTag/team":"red"}}},
+      {"Effect":"Allow","Action":"kms:UntagResource","Resource":"*",
+      "Condition":{"ForAllValues:StringEquals":{"aws:TagKeys":"note"}}
+      """;
+    try (var iam = store.iam()) {
+      iam.createUser(r -> r.userName("red"));
+      iam.putUserPolicy(r -> r.userName("red").policyName("p").policyDocument(policy(conditions)));
+      var own = iam.createAccessKey(r -> r.userName("red")).accessKey();
+      var red = SignedHttp.of(store, "kms", own.accessKeyId(), own.secretAccessKey());
+      var context = "\"EncryptionContext\":{\"team\":\"red\"}";
+      var tags = "\"Tags\":[{\"TagKey\":\"team\",\"TagValue\":\"red\"}]";
+      record Request(String action, String parameters, boolean isAllowed) {}
+      for (var request :
+          List.of(
+              new Request("GenerateDataKey", context + ",\"NumberOfBytes\":16", true),
+              new Request("GenerateDataKey", tags + ",\"NumberOfBytes\":16", false),
+              new Request("TagResource", tags, true),
+              new Request("UntagResource", "\"TagKeys\":[\"note\"]", true),
+              new Request("UntagResource", "\"TagKeys\":[\"team\"]", false),
+              new Request("ScheduleKeyDeletion", context, false),
+              new Request("ScheduleKeyDeletion", tags, false))) {
+        var response =
+            red.post(
+                "/",
+                "{\"KeyId\":\"%s\",%s}".formatted(key, request.parameters),
+                "x-amz-target: TrentService." + request.action);
+        assertThat(response.status()).as("%s", request).isEqualTo(request.isAllowed ? 200 : 400);
+      }
+    }
   }
 }
