@@ -138,8 +138,7 @@ final class MinioUsers {
   User editOrCreate(User user) {
     if (!draft.has(Kind.USER, user.name)) {
       // The id is the same at two sites, which then share the keys. Policies name users by their
-      // ids,
-      // so only the store's own account keeps the one that release 0.4.0 gave to all accounts.
+      // ids, so only the store's own account keeps the one that release 0.4.0 gave to all accounts.
       draft.addWithDerivedId(user, user.name, call.now());
       if (call.identities().ownsStore(call.caller().account())
           && allUsers().stream().noneMatch(other -> other.id.equals(ROOT_KEYS))) {
