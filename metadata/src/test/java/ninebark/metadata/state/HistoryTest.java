@@ -1202,7 +1202,8 @@ class HistoryTest {
     int histories = Integer.getInteger("histories", 4);
     try (var shared = new RocksMemory(4 << 20, 4 << 20)) {
       for (int i = 0; i < histories; i++) {
-        if (i % 4 > 0) {
+        // Each group of four begins with a history on a disk, which is much slower.
+        if (i % 4 > 0 || histories < 4) {
           run(new History(seed + i, Optional.empty()));
           continue;
         }
@@ -1214,12 +1215,13 @@ class HistoryTest {
   }
 
   private static void run(History history) throws Exception {
-    for (int step = 1; step <= 400; step++) {
+    int steps = Integer.getInteger("ninebark.steps", 400);
+    for (int step = 1; step <= steps; step++) {
       history.step();
       if (step % 20 == 0) {
         history.compare();
       }
-      if (step == 300) {
+      if (step == steps * 3 / 4) {
         // The random steps before have built a part of the ledger, between other changes.
         history.evaluate(List.of(new Command.BuildLedger(10_000)));
       }

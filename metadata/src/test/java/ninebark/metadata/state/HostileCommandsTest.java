@@ -161,7 +161,7 @@ class HostileCommandsTest {
   @Test
   void random_commands_with_extreme_values_never_stop_it() {
     int failed = 0;
-    for (long seed = 0; seed < 20; seed++) {
+    for (long seed = 0; seed < Integer.getInteger("ninebark.seeds", 20); seed++) {
       failed += check(seed);
     }
     assertThat(failed).as("commands that threw").isPositive();

@@ -12,6 +12,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
@@ -36,7 +37,7 @@ import ninebark.metadata.fixture.MemoryIndex;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Two stores that copy their changes to each other. */
 class ReplicatedVersionsTest {
@@ -130,14 +131,19 @@ class ReplicatedVersionsTest {
     }
   }
 
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, Integer.getInteger("ninebark.seeds", 8));
+  }
+
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  @MethodSource("seeds")
   @Tag("gate")
   void both_stores_end_with_the_same_versions_in_the_same_order(long seed) {
     var random = new Random(seed);
     var sites = List.of(new Site(1_000_000), new Site(1_000_001));
     var keys = List.of(new ObjectKey("a"), new ObjectKey("b"), new ObjectKey("c"));
-    for (int step = 0; step < 2_000; step++) {
+    int steps = Integer.getInteger("ninebark.steps", 2_000);
+    for (int step = 0; step < steps; step++) {
       int at = random.nextInt(2);
       var site = sites.get(at);
       // The clocks differ by up to some seconds, and sometimes stand still.
@@ -156,7 +162,7 @@ class ReplicatedVersionsTest {
         }
       }
     }
-    assertThat(sites.get(0).versions()).hasSizeGreaterThan(500);
+    assertThat(sites.get(0).versions()).hasSizeGreaterThan(steps / 4);
     assertThat(sites.get(0).versions()).isEqualTo(sites.get(1).versions());
     for (var key : keys) {
       assertThat(sites.get(0).current(key)).isEqualTo(sites.get(1).current(key));

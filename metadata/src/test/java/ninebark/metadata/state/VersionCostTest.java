@@ -154,7 +154,7 @@ class VersionCostTest {
     createBucket(Versioning.ENABLED);
     var oldest = ((Reply.PutObject.Stored) submit(put("a", stripes(1))).reply()).version();
     submit(put("z", new Content.Inline(new byte[0])));
-    putVersions("a", 100_000);
+    putVersions("a", Integer.getInteger("ninebark.steps", 100_000));
 
     var listing = new CountedRows(rows);
     var page =
