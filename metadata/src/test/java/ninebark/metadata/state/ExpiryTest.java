@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
@@ -19,6 +21,7 @@ import ninebark.metadata.Command.LifecycleTarget;
 import ninebark.metadata.Content;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.ETag;
+import ninebark.metadata.ImportedVersion;
 import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.LifecycleCandidate.Kind;
 import ninebark.metadata.LifecycleCandidate.Status;
@@ -411,5 +414,67 @@ class ExpiryTest {
       after = page.resumeAfter();
     } while (after.isPresent());
     return all;
+  }
+
+  @Test
+  void nothing_expires_while_the_bucket_is_copied_from_another_store() {
+    var copied = new OneBucket(Versioning.OFF, DocumentName.COPYING);
+    var imported = new ImportedVersion(VersionId.NULL, Instant.EPOCH);
+    copied.submit(OneBucket.importing("key", copied.stripe(1), imported));
+
+    assertThat(copied.expire("key", copied.target("key")))
+        .isEqualTo(new Reply.Expire.TargetChanged());
+    assertThat(copied.find("key")).isPresent();
+  }
+
+  @Test
+  void a_noncurrent_version_that_was_tagged_after_the_listing_does_not_expire() {
+    create(false);
+    var bucket = versioning(Versioning.ENABLED);
+    put();
+    put();
+    var seen = ages().getLast();
+    var version = new VersionSelector.Exactly(seen.version());
+    index.submit(new Command.SetTags(bucket.id(), KEY, version, List.of(new Tag("keep", "yes"))));
+
+    assertThat(index.submit(noncurrent(bucket, seen, 0)))
+        .isEqualTo(new Reply.Expire.TargetChanged());
+    assertThat(index.submit(noncurrent(bucket, ages().getLast(), 0)))
+        .isEqualTo(new Reply.Expire.Removed());
+  }
+
+  @Test
+  void the_newer_objects_are_counted_exactly_whatever_runs_of_markers_lie_between_them() {
+    create(false);
+    var bucket = versioning(Versioning.ENABLED);
+    int run = KeyVersions.LONG_MARKER_RUN;
+    var markerCounts = List.of(0, run + 1, 0, run - 1, 1, run, 2 * run, 0, 2);
+    for (int count : markerCounts) {
+      put();
+      index.submitAll(
+          Collections.nCopies(
+              count, new Command.DeleteObject(bucket.id(), KEY, Precondition.NONE)));
+    }
+    var objects = paged("", 7).stream().filter(each -> each.kind() instanceof Kind.Stored).toList();
+
+    for (int newerCount = objects.size() - 1; newerCount >= 0; newerCount--) {
+      var seen = objects.get(newerCount);
+      var status = (Status.Noncurrent) seen.status();
+      IntFunction<Reply.Expire> keeping =
+          count ->
+              index.submit(
+                  new Command.Expire(
+                      bucket.id(),
+                      KEY,
+                      bucket.epoch(),
+                      new LifecycleTarget.Noncurrent(
+                          seen.version(),
+                          status.noncurrentSince(),
+                          List.of(),
+                          count,
+                          status.markerRunEnds())));
+      assertThat(keeping.apply(newerCount + 1)).isEqualTo(new Reply.Expire.TargetChanged());
+      assertThat(keeping.apply(newerCount)).isEqualTo(new Reply.Expire.Removed());
+    }
   }
 }

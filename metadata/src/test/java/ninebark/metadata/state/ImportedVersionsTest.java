@@ -189,4 +189,30 @@ class ImportedVersionsTest {
     } while (after.isPresent());
     assertThat(ids()).isEmpty();
   }
+
+  @Test
+  void a_listing_repeats_no_local_version_after_its_last_one_was_deleted() {
+    for (int count = 0; count < 4; count++) {
+      put("local", Optional.empty());
+    }
+    var all = ids();
+    var page = list(Optional.empty(), 2);
+    delete(id(all.get(1)));
+
+    assertThat(list(page.resumeAfter(), 10).entries())
+        .map(ImportedVersionsTest::idOf)
+        .isEqualTo(all.subList(2, 4));
+  }
+
+  @Test
+  void a_listing_skips_no_version_after_one_of_another_ninebark_was_deleted() {
+    put(FIRST, 100);
+    put(SECOND, 200);
+    put(NUMBERED, 300);
+    for (var deleted : List.of(NUMBERED, SECOND)) {
+      delete(deleted);
+      var after = new VersionListing.Position(KEY.value(), Optional.of(NUMBERED));
+      assertThat(list(Optional.of(after), 10)).isEqualTo(list(Optional.empty(), 10));
+    }
+  }
 }

@@ -229,6 +229,9 @@ class TransitionsTest {
     assertThat(garbage()).containsExactlyElementsOf(stripes(old));
     assertThat(index.query(new Query.CountObjects(bucket().id())))
         .isEqualTo(new Query.Count(1, 30));
+    assertThat(index.query(new Query.FindKnownStripes(stripes(next))))
+        .as("no orphans")
+        .isEqualTo(stripes(next));
   }
 
   @Test
@@ -442,5 +445,59 @@ class TransitionsTest {
             Stream.of(first, second).flatMap(List::stream).map(Extent::stripe).toList());
     assertThat(index.query(new Query.ReadPart(after, 5)).orElseThrow().offset())
         .isEqualTo(2L * large);
+    var written = stripes(next.stream().flatMap(List::stream).toList());
+    assertThat(index.query(new Query.FindKnownStripes(written)))
+        .as("no orphans")
+        .isEqualTo(written);
+    index.submit(new Command.DeleteObject(bucket().id(), KEY, Precondition.NONE));
+    assertThat(garbage()).containsAll(written);
+  }
+
+  @Test
+  void parts_are_not_replaced_if_one_of_the_new_stripes_may_have_been_erased() {
+    int large = 5 << 20;
+    complete(List.of(new Content.Striped(extents(large)), new Content.Striped(extents(9))), large);
+    var late = new Extent(new StripeId(4_000_000, 1), new GroupId(1), 9, 9);
+    index.submit(new Command.RaiseGcWatermark(4_000_001));
+    var parts =
+        List.of(
+            new Command.RewrittenPart(1, extents(large)),
+            new Command.RewrittenPart(3, List.of(late)));
+
+    assertThat(move(seen(), "STANDARD", COLD, new NewLocation.Parts(77, 88, parts)))
+        .isEqualTo(new Reply.Transition.BelowGcWatermark());
+  }
+
+  @Test
+  void re_encoding_keeps_the_old_stripes_for_a_copy_that_a_split_has_given_to_another_partition() {
+    for (boolean isTrimmed : List.of(false, true)) {
+      var bucket = new OneBucket(Versioning.OFF);
+      var old = Map.of("alone", bucket.extent(30), "shared", bucket.extent(30));
+      List.of("alone", "shared")
+          .forEach(key -> bucket.put(key, new Content.Striped(List.of(old.get(key)))));
+      bucket.copy("shared", "y");
+      bucket.splitAt("x");
+      if (isTrimmed) {
+        bucket.trim();
+      }
+
+      for (var key : List.of("alone", "shared")) {
+        var location = new NewLocation.Stripes(old.get(key).stripe(), List.of(bucket.extent(30)));
+        assertThat(
+                bucket.submit(
+                    new Command.Transition(
+                        OneBucket.ID,
+                        new ObjectKey(key),
+                        bucket.settings().epoch(),
+                        bucket.target(key),
+                        "STANDARD",
+                        "STANDARD",
+                        location)))
+            .isEqualTo(new Reply.Transition.Done());
+      }
+
+      bucket.trim();
+      assertThat(bucket.collectGarbage()).containsExactly(old.get("alone"));
+    }
   }
 }
