@@ -114,7 +114,7 @@ final class Annotations {
     }
     var from = RowKeys.annotation(set.set(), prefix);
     try (var walk = rows.scan(Family.ANNOTATIONS, from, RowKeys.after(from))) {
-      if (!after.isEmpty() && after.compareTo(prefix) >= 0) {
+      if (!after.isEmpty()) {
         walk.seek(RowKeys.justAfter(RowKeys.annotation(set.set(), after)));
       }
       for (; walk.isValid() && found.size() < limit; walk.next()) {
