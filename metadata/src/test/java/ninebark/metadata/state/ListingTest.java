@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,6 +28,7 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.UploadId;
+import ninebark.metadata.VersionListing;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.fixture.Seeds;
@@ -210,6 +212,11 @@ class ListingTest {
     var page = index.query(new Query.ListObjects(bucket, "", "", "", 0));
     assertThat(page.entries()).isEmpty();
     assertThat(page.truncated()).isFalse();
+    upload(bucket, "a", 1);
+    assertThat(index.query(new Query.ListUploads(bucket, "", "", "", Optional.empty(), 0)))
+        .isEqualTo(new Query.UploadListing(List.of(), List.of(), false, "", Optional.empty()));
+    assertThat(index.query(new Query.ListVersions(bucket, "", "", Optional.empty(), 0)))
+        .isEqualTo(new VersionListing(List.of(), Optional.empty()));
   }
 
   @Test
@@ -268,5 +275,47 @@ class ListingTest {
     assertThat(rolled.uploads()).hasSize(12);
     var behindKey = index.query(new Query.ListUploads(bucket, "", "", "a", Optional.empty(), 1));
     assertThat(behindKey.uploads().getFirst().key().value()).isEqualTo("a/b");
+  }
+
+  @Test
+  void every_listing_of_uploads_matches_a_naive_one() {
+    var random = new Random(Seeds.choose());
+    var bucket = bucket("uploads");
+    var keys = new TreeSet<String>(ListingTest::byUtf8);
+    keys.add("a".repeat(ObjectKey.MAX_BYTES));
+    while (keys.size() < 40) {
+      keys.add(PIECES.get(random.nextInt(4)) + text(random, 2));
+    }
+    int number = 0;
+    for (var key : keys) {
+      upload(bucket, key, ++number);
+      upload(bucket, key, ++number);
+    }
+    for (int round = 0; round < 60; round++) {
+      var prefix = random.nextBoolean() ? "" : PIECES.get(random.nextInt(4));
+      var delimiter = random.nextBoolean() ? "/" : text(random, 1);
+      var after = text(random, 1);
+      int limit = 1 + random.nextInt(3);
+      var expected =
+          model(keys, prefix, delimiter, after).stream()
+              .flatMap(name -> Collections.nCopies(name.startsWith("CP:") ? 1 : 2, name).stream())
+              .toList();
+
+      var listed = new ArrayList<String>();
+      var list = new Query.ListUploads(bucket, prefix, delimiter, after, Optional.empty(), limit);
+      for (boolean hasMore = true; hasMore; ) {
+        var page = index.query(list);
+        int before = listed.size();
+        page.uploads().forEach(upload -> listed.add(upload.key().value()));
+        page.commonPrefixes().forEach(common -> listed.add("CP:" + common));
+        assertThat(listed.size()).isEqualTo(Math.min(before + limit, expected.size()));
+        hasMore = page.truncated();
+        assertThat(hasMore).isEqualTo(listed.size() < expected.size());
+        list =
+            new Query.ListUploads(
+                bucket, prefix, delimiter, page.nextKey(), page.nextUpload(), limit);
+      }
+      assertThat(listed).as("%s", list).containsExactlyInAnyOrderElementsOf(expected);
+    }
   }
 }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import ninebark.metadata.AccessHistory;
 import ninebark.metadata.AccessTier;
@@ -499,5 +500,45 @@ class TransitionsTest {
       bucket.trim();
       assertThat(bucket.collectGarbage()).containsExactly(old.get("alone"));
     }
+  }
+
+  @Test
+  void every_way_to_write_a_tiered_object_makes_lifecycle_passes_visit_its_bucket() {
+    var tiered = AccessTier.STORAGE_CLASS;
+    List<Consumer<OneBucket>> writes =
+        List.of(
+            bucket ->
+                bucket.submit(
+                    OneBucket.putting(
+                        "new", bucket.stripe(1), tiered, List.of(), Optional.empty())),
+            bucket -> bucket.submit(bucket.copying("key", "new", tiered)),
+            bucket -> bucket.createUpload("new", tiered));
+    for (var write : writes) {
+      var bucket = new OneBucket(Versioning.OFF);
+      bucket.put("key", bucket.stripe(1));
+      write.accept(bucket);
+      assertThat(bucket.query(new Query.ListTieredBuckets(Optional.empty(), 9)))
+          .containsExactly(bucket.settings());
+    }
+  }
+
+  @Test
+  void accesses_are_recorded_only_for_tiered_objects() {
+    var bucket = new OneBucket(Versioning.OFF);
+    bucket.put("standard", bucket.stripe(1));
+    bucket.submit(
+        OneBucket.putting(
+            "tiered", bucket.stripe(1), AccessTier.STORAGE_CLASS, List.of(), Optional.empty()));
+    bucket.nowMillis += 1_000;
+
+    for (var key : List.of("standard", "tiered")) {
+      bucket.submit(
+          new Command.RecordAccess(
+              OneBucket.ID, new ObjectKey(key), VersionId.NULL, Duration.ofDays(7)));
+    }
+
+    assertThat(bucket.info("standard").accessHistory()).isEmpty();
+    assertThat(bucket.info("tiered").accessHistory())
+        .contains(new AccessHistory(AccessTier.FREQUENT_ACCESS, bucket.now(), 1));
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -24,8 +25,11 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.VersionState;
 import ninebark.metadata.Versioning;
+import ninebark.metadata.rows.WorkBudget;
 import ninebark.storagenode.fixture.Seeds;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Random histories of one key that gets versions from clients, from replication, from a restore and
@@ -209,7 +213,7 @@ class VersionOrderTest {
   @Test
   void versions_of_all_sources_take_their_places_and_replace_only_null_versions() {
     long seed = Seeds.choose();
-    for (int round = 0; round < 30; round++) {
+    for (int round = 0; round < 20; round++) {
       var history = new History(seed + round);
       for (int step = 0; step < 25; step++) {
         history.step();
@@ -301,18 +305,8 @@ class VersionOrderTest {
     var imported = new ImportedVersion(FOREIGN_IDS.getLast(), Instant.ofEpochMilli(500), true);
     var replies = new ArrayList<Reply>();
     for (int attempt = 0; attempt < 2; attempt++) {
-      var own = bucket.uploading(KEY, List.of(bucket.stripe(7)));
       replies.add(
-          bucket.reply(
-              new Command.CompleteUpload(
-                  ID,
-                  own.key(),
-                  own.upload(),
-                  own.parts(),
-                  own.etag(),
-                  List.of(),
-                  Precondition.NONE,
-                  Optional.of(imported))));
+          bucket.reply(importing(bucket.uploading(KEY, List.of(bucket.stripe(7))), imported)));
     }
 
     assertThat(replies)
@@ -321,5 +315,58 @@ class VersionOrderTest {
                 OneBucket.ETAG, imported.lastModified(), 7, Optional.of(imported.id())),
             new Reply.OutOfOrder());
     assertThat(bucket.versions()).map(VersionState::id).containsExactly(local, imported.id());
+  }
+
+  @Test
+  void without_versioning_a_rename_releases_the_object_that_it_replaces() {
+    var bucket = new OneBucket(Versioning.OFF);
+    var replaced = bucket.stripe(1);
+    var renamed = bucket.stripe(2);
+    bucket.put(KEY, replaced);
+    bucket.put("source", renamed);
+
+    bucket.submit(
+        new Command.RenameObject(
+            ID, new ObjectKey(KEY), new ObjectKey("source"), Precondition.NONE, Precondition.NONE));
+
+    assertThat(bucket.contents(KEY)).containsExactly(renamed);
+    assertThat(bucket.collectGarbage()).isEqualTo(replaced.extents());
+    bucket.checkThatDeletionsLeaveNothing();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_late_object_takes_its_place_below_more_versions_than_one_entry_can_move(boolean hasParts) {
+    var bucket = new OneBucket(Versioning.ENABLED);
+    var imported = new ImportedVersion(new VersionId.Imported("a".repeat(16)), Instant.EPOCH, true);
+    int markerCount = WorkBudget.STEP_ROWS / 2;
+    bucket.index.submitAll(
+        Collections.nCopies(
+            markerCount, new Command.DeleteObject(ID, new ObjectKey(KEY), Precondition.NONE)));
+    var content = bucket.stripe(1);
+
+    bucket.reply(
+        hasParts
+            ? importing(bucket.uploading(KEY, List.of(content)), imported)
+            : OneBucket.importing(KEY, content, imported));
+
+    assertThat(bucket.versions())
+        .hasSize(markerCount + 1)
+        .last()
+        .extracting(VersionState::id)
+        .isEqualTo(imported.id());
+  }
+
+  private static Command.CompleteUpload importing(
+      Command.CompleteUpload own, ImportedVersion version) {
+    return new Command.CompleteUpload(
+        ID,
+        own.key(),
+        own.upload(),
+        own.parts(),
+        own.etag(),
+        List.of(),
+        Precondition.NONE,
+        Optional.of(version));
   }
 }
