@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
@@ -26,6 +27,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.ReferencePosition;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
+import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.HugeObject;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.message.QueryResponseFormat;
@@ -157,5 +159,27 @@ class PartQueriesTest {
     assertThat(index.query(new Query.ReadPart(content, 2))).isPresent();
     assertThat(index.query(new Query.ReadParts(content, 0, 1))).isEmpty();
     assertThat(index.query(new Query.ReadSlice(content, 0, 1, 1))).isEmpty();
+  }
+
+  @Test
+  void a_page_has_the_requested_parts_also_if_the_last_one_is_empty() {
+    var bucket = new OneBucket(Versioning.OFF);
+    int large = OneBucket.PART_BYTES;
+    bucket.putParts(
+        "key",
+        List.of(bucket.stripe(large), bucket.stripe(large), new Content.Inline(new byte[0])));
+    var content = (Content.Parts) bucket.find("key").orElseThrow().content();
+
+    for (int skipped : List.of(0, 1, 2)) {
+      for (int limit = 0; limit <= 4; limit++) {
+        var expected = Stream.of(1, 2, 3).skip(skipped).limit(limit).toList();
+        assertThat(bucket.query(new Query.ListStoredParts(content, skipped, limit)))
+            .map(PartInfo::number)
+            .isEqualTo(expected);
+        assertThat(bucket.query(new Query.ReadParts(content, (long) skipped * large, limit)))
+            .map(part -> part.info().number())
+            .isEqualTo(expected);
+      }
+    }
   }
 }

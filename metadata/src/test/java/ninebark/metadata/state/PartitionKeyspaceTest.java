@@ -8,6 +8,7 @@ import java.util.Optional;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.DocumentName;
+import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
@@ -15,6 +16,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionState;
 import ninebark.metadata.Versioning;
+import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.Family;
 import org.junit.jupiter.api.BeforeEach;
@@ -149,5 +151,37 @@ class PartitionKeyspaceTest {
     bucket.set(Versioning.ENABLED);
     assertThat(bucket.submit(transferred(part(upload, 2, bucket.stripe(1)))))
         .isInstanceOf(Reply.ShareExceeded.class);
+  }
+
+  @Test
+  void a_merge_keeps_the_counts_the_order_of_versions_and_the_gc_watermark_of_both_partitions() {
+    var first = new OneBucket(Versioning.ENABLED);
+    first.put("a", first.stripe(1));
+    first.put("y", first.stripe(2));
+    first.splitAt("x");
+    var rows = first.rows.newPartition();
+    var ahead = first.now().plusSeconds(1);
+    var second = new MemoryIndex(() -> ahead, rows);
+    var group = PartitionState.boundsOf(rows).own().orElseThrow().group();
+    first.trim();
+    second.submit(new Command.TrimPartition(1_000));
+    second.submit(OneBucket.putting("y", first.stripe(4)));
+    second.submit(new Command.RaiseGcWatermark(ahead.toEpochMilli()));
+    second.submit(new Command.EndPartition(group));
+
+    first.submit(new Command.TakePartition(group, MergedPartition.read(rows).orElseThrow()));
+
+    assertThat(first.submit(OneBucket.putting("y", first.stripe(1))))
+        .isEqualTo(new Reply.PutObject.BelowGcWatermark());
+    first.put("y", new Content.Inline(new byte[8]));
+    assertThat(first.info("y").lastModified()).isEqualTo(ahead);
+    first.delete("y");
+    assertThat(first.versions())
+        .map(version -> version.object().map(ObjectInfo::length).orElse(0L))
+        .containsExactly(1L, 0L, 8L, 4L, 2L);
+    var use = new Query.Count(5, 15);
+    assertThat(first.query(new Query.MeasureUse(ID))).isEqualTo(use);
+    assertThat(first.query(new Query.MeasureAccount(OneBucket.OWNER)).use()).isEqualTo(use);
+    first.checkThatDeletionsLeaveNothing();
   }
 }

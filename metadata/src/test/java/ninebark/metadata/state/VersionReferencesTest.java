@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.metadata.Command;
@@ -272,5 +273,28 @@ class VersionReferencesTest {
     bucket.submit(new Command.RaiseGcWatermark(bucket.nowMillis + 1));
 
     assertThat(bucket.submit(move)).isEqualTo(new Reply.MoveStripes.BelowGcWatermark());
+  }
+
+  @Test
+  void pages_of_all_references_keep_their_limit_and_leave_out_no_row() {
+    for (var key : List.of("a", "b")) {
+      bucket.put(key, bucket.stripe(1));
+      bucket.annotate(key, "note", bucket.stripe(2));
+      bucket.putParts(
+          key + "/parts", List.of(bucket.stripe(OneBucket.PART_BYTES), bucket.stripe(3)));
+    }
+    var all =
+        Stream.of("a", "a/parts", "b", "b/parts").flatMap(key -> rowsOf(key).stream()).toList();
+
+    for (int limit = 1; limit <= all.size(); limit++) {
+      var found = new ArrayList<ReferencedExtents>();
+      for (var from = Optional.of(ReferencePosition.START); from.isPresent(); ) {
+        var page = bucket.query(new Query.ListReferences(from.get(), limit));
+        assertThat(page.references()).hasSize(Math.min(limit, all.size() - found.size()));
+        found.addAll(page.references());
+        from = page.resumeFrom();
+      }
+      assertThat(found).containsExactlyInAnyOrderElementsOf(all);
+    }
   }
 }
