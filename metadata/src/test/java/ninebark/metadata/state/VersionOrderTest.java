@@ -228,17 +228,15 @@ class VersionOrderTest {
 
   @Test
   void no_imported_version_replaces_a_null_version_that_may_not_be_deleted() {
-    var hold =
-        (Function<Boolean, Command<?>>)
-            on ->
-                new Command.SetLegalHold(
-                    ID, new ObjectKey(KEY), new VersionSelector.Exactly(VersionId.NULL), on);
-    var mfa =
-        (Function<Boolean, Command<?>>)
-            on ->
-                on
-                    ? new Command.PutDocument(ID, DocumentName.MFA_DELETE, "")
-                    : new Command.DeleteDocument(ID, DocumentName.MFA_DELETE);
+    Function<Boolean, Command<?>> hold =
+        on ->
+            new Command.SetLegalHold(
+                ID, new ObjectKey(KEY), new VersionSelector.Exactly(VersionId.NULL), on);
+    Function<Boolean, Command<?>> mfa =
+        on ->
+            on
+                ? new Command.PutDocument(ID, DocumentName.MFA_DELETE, "")
+                : new Command.DeleteDocument(ID, DocumentName.MFA_DELETE);
     for (var protect : List.of(hold, mfa)) {
       for (boolean isReplica : List.of(true, false)) {
         var bucket = new OneBucket(Versioning.OFF);
