@@ -199,7 +199,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
         Counter.builder("ninebark.gc.garbage.stripes")
             .description("Stripes erased after their grace time")
             .register(meters);
-    loop = new BackgroundLoop("garbage collection", Cost.PER_CHANGE, interval(), this::runPasses);
+    loop = new BackgroundLoop("garbage collection", Cost.PER_CHANGE, interval(), this::runRound);
     earlyPass.rounds.reportBacklog(
         () ->
             dueSince
@@ -219,8 +219,14 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
     return SPACE_INTERVAL.compareTo(config.interval()) < 0 ? SPACE_INTERVAL : config.interval();
   }
 
-  private Duration runPasses() throws IOException, InterruptedException {
-    if (isBackgroundLeader.getAsBoolean()) {
+  private Duration runRound() throws IOException, InterruptedException {
+    runPasses(isBackgroundLeader.getAsBoolean());
+    return interval();
+  }
+
+  /** Runs the passes that are due, and plans the next round of an idle process. */
+  void runPasses(boolean isLeader) throws IOException, InterruptedException {
+    if (isLeader) {
       boolean isIdle = index.activity().isIdle();
       boolean hasFailed = false;
       if (isIdle || System.nanoTime() - dueNanos >= 0) {
@@ -239,7 +245,6 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
       passes.forEach(pass -> pass.rounds.clearFailure());
       earlyPass.rounds.clearFailure();
     }
-    return interval();
   }
 
   /** Plans a round for the time at which the oldest garbage is due. */
@@ -486,7 +491,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
             && index.query(new Query.ReadClock()).millis() == quietMillis);
   }
 
-  private long raiseGcWatermarkUnlessQuiet() throws IOException {
+  long raiseGcWatermarkUnlessQuiet() throws IOException {
     if (!isQuiet()) {
       var _ = raiseGcWatermark();
       lastHousekeeping = clock.instant();

@@ -8,27 +8,35 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
+import ninebark.metadata.DocumentName;
 import ninebark.metadata.ETag;
 import ninebark.metadata.ForwardingIndex;
 import ninebark.metadata.Index;
+import ninebark.metadata.Ledger;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.StoreClock;
+import ninebark.metadata.Tombstone;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.fixture.HostileCommands;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.Compression;
 import ninebark.storagenode.DataCipher;
@@ -43,9 +51,15 @@ import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.StripeWriter;
 import ninebark.storagenode.Stripes;
+import ninebark.storagenode.background.Activity;
+import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.fixture.Waiting;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class GarbageCollectorTest {
   private static final GroupId GROUP = new GroupId(0);
@@ -53,10 +67,20 @@ class GarbageCollectorTest {
   private static final GarbageCollectionConfig CONFIG =
       new GarbageCollectionConfig(Duration.ofMinutes(15), Duration.ofDays(1));
 
-  private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+  /** Shorter than the time after which an idle process checks everything anyway. */
+  private static final Duration WAKE_TIMEOUT = Activity.SETTLING_TIME.minusSeconds(10);
+
+  private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private final StoreClock clock = () -> now;
-  private final MemoryIndex index = new MemoryIndex(clock);
+  private MemoryIndex index = new MemoryIndex(clock);
+
+  /** Another partition, whose garbage this test does not collect. */
+  private final MemoryIndex neighbour = new MemoryIndex(clock);
+
+  private Activity activity = Activity.constant();
   private int listingsFromStartCount;
+  private final List<Command<?>> commands = new ArrayList<>();
+  private final List<Instant> renamesFinishedBefore = new ArrayList<>();
   private final ForwardingIndex counting =
       new ForwardingIndex() {
         @Override
@@ -70,47 +94,82 @@ class GarbageCollectorTest {
         }
 
         @Override
+        public Activity activity() {
+          return activity;
+        }
+
+        @Override
+        public void finishTransfers(long beforeMillis) {
+          renamesFinishedBefore.add(Instant.ofEpochMilli(beforeMillis));
+        }
+
+        @Override
+        public <R extends Reply> R submit(Command<R> command) {
+          commands.add(command);
+          return index.submit(command);
+        }
+
+        @Override
         public <R> R query(Query<R> query) {
           if (query instanceof Query.ListGarbage list && list.after().isEmpty()) {
             listingsFromStartCount++;
           }
-          return index.query(query);
+          return query instanceof Query.FindKnownStripes find && index.query(find).isEmpty()
+              ? neighbour.query(query)
+              : index.query(query);
         }
       };
   private final StripeSet disk = new StripeSet();
   private Instant unusedBefore = Instant.EPOCH;
+
+  /** The steps of the survey that remain until it releases any garbage. */
+  private int surveyStepCount;
+
   private final List<Long> erasedBytes = new ArrayList<>();
   private final List<Long> gcWatermarks = new ArrayList<>();
-  private GarbageCollector.Hold hold = GarbageCollector.Hold.NONE;
-  private final GarbageCollector garbageCollector =
-      new GarbageCollector(
-          counting,
-          disk.stripes(),
-          () -> this.hold.sinceMillis(),
-          new GarbageCollector.EarlyErasure() {
-            @Override
-            public boolean isNeeded() {
-              return disk.stripesHeld().size() > disk.roomFor;
-            }
+  private final GarbageCollector.EarlyErasure early =
+      new GarbageCollector.EarlyErasure() {
+        @Override
+        public boolean isNeeded() {
+          return disk.stripesHeld().size() > disk.roomFor;
+        }
 
-            @Override
-            public GarbageCollector.Unused unused(Index partition) {
-              return new GarbageCollector.Unused(
-                  unusedBefore.toEpochMilli(),
-                  garbage ->
-                      garbage.extents().stream().anyMatch(one -> one.stripe().serial() == 3));
-            }
+        @Override
+        public boolean prepare() {
+          return --surveyStepCount > 0;
+        }
 
-            @Override
-            public void noteErasure(long bytes) {
-              erasedBytes.add(bytes);
-            }
-          },
-          clock,
-          CONFIG,
-          gcWatermarks::add,
-          new SimpleMeterRegistry());
+        @Override
+        public GarbageCollector.Unused unused(Index partition) {
+          return new GarbageCollector.Unused(
+              surveyStepCount > 0 ? 0 : unusedBefore.toEpochMilli(),
+              garbage -> garbage.extents().stream().anyMatch(one -> one.stripe().serial() == 3));
+        }
+
+        @Override
+        public void noteErasure(long bytes) {
+          erasedBytes.add(bytes);
+        }
+      };
+  private GarbageCollector garbageCollector = collector(CONFIG, GarbageCollector.Hold.NONE);
   private Bucket bucket;
+
+  private GarbageCollector collector(GarbageCollectionConfig config, GarbageCollector.Hold hold) {
+    return new GarbageCollector(
+        counting,
+        disk.stripes(),
+        hold,
+        early,
+        clock,
+        config,
+        gcWatermarks::add,
+        new SimpleMeterRegistry());
+  }
+
+  @AfterEach
+  void stopCollector() {
+    garbageCollector.close();
+  }
 
   @BeforeEach
   void makeBucket() throws IOException {
@@ -140,23 +199,8 @@ class GarbageCollectorTest {
   @Test
   void garbage_is_kept_while_the_newest_snapshot_references_it_unless_disks_are_full()
       throws IOException {
-    var created =
-        index.submit(
-            new Command.CreateBucket(SnapshotNames.BUCKET, new AccountId("b"), "us-east-1"));
-    var snapshots = ((Reply.CreateBucket.Created) created).bucket().id();
     var disks = new ArrayList<DiskStatus>();
-    hold =
-        new SnapshotHold(
-            index,
-            new GarbageSurvey(
-                index,
-                new GarbageUsers(Optional.empty(), Optional.empty()),
-                GarbageSurvey.Peers.NONE),
-            clock,
-            Duration.ofMinutes(10),
-            Duration.ofMinutes(15),
-            () -> disks);
-    index.submit(HostileCommands.put(snapshots, "manifests/%015d".formatted(now.toEpochMilli())));
+    var snapshots = holdForSnapshots(Duration.ofMinutes(10), GarbageSurvey.Peers.NONE, disks);
     store("key", 1);
     store("key", 2);
     now = now.plus(Duration.ofHours(1));
@@ -175,6 +219,264 @@ class GarbageCollectorTest {
         new DiskStatus(DiskState.FULL, Optional.empty(), 1 << 20, 1 << 20, 0, 1 << 20, 0, 1, 0));
     assertThat(garbageCollector.eraseGarbage()).isOne();
     assertThat(garbageCollector.workers()).noneMatch(worker -> worker.status().backlog().isLate());
+  }
+
+  /** An index that has not changed stores no further snapshot, so only its replica can tell. */
+  @Test
+  void held_garbage_is_erased_once_a_replica_says_that_its_snapshot_is_current()
+      throws IOException {
+    GarbageSurvey.Peers replica =
+        question ->
+            new GarbageSurvey.Answers(
+                List.of(new GarbageUsers.Answer(question.round(), Set.of(0L), false, Set.of())),
+                true);
+    var _ = holdForSnapshots(CONFIG.grace(), replica, List.of());
+    store("key", 1);
+    store("key", 2);
+    now = now.plus(Duration.ofHours(1));
+
+    assertThat(garbageCollector.eraseGarbage()).isZero();
+    assertThat(garbageCollector.eraseGarbage()).isOne();
+  }
+
+  /** Stores a first snapshot, which holds all later garbage, and returns its bucket. */
+  private BucketId holdForSnapshots(
+      Duration interval, GarbageSurvey.Peers peers, List<DiskStatus> disks) {
+    var created =
+        index.submit(
+            new Command.CreateBucket(SnapshotNames.BUCKET, new AccountId("b"), "us-east-1"));
+    var snapshots = ((Reply.CreateBucket.Created) created).bucket().id();
+    var survey =
+        new GarbageSurvey(index, new GarbageUsers(Optional.empty(), Optional.empty()), peers);
+    garbageCollector =
+        collector(
+            CONFIG, new SnapshotHold(index, survey, clock, interval, CONFIG.grace(), () -> disks));
+    index.submit(HostileCommands.put(snapshots, "manifests/%015d".formatted(now.toEpochMilli())));
+    return snapshots;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_pack_that_two_partitions_have_shared_is_erased_only_if_the_other_no_longer_needs_it(
+      boolean isNeeded) throws IOException {
+    var pack = disk.put(new StripeId(now.toEpochMilli(), 1));
+    var blob =
+        new Extent(new StripeId(now.toEpochMilli(), 2), GROUP, 100, 100)
+            .packedInto(new Extent(pack, GROUP, 1_000, 1_000), 0, 1_000);
+    index.submit(new Command.Transferred(Optional.empty(), Optional.empty(), put("key", blob)));
+    if (isNeeded) {
+      neighbour.submit(new Command.CreateBucket(bucket.name(), new AccountId("a"), "us-east-1"));
+      neighbour.submit(put("other", blob));
+    }
+    index.submit(new Command.DeleteObject(bucket.id(), KEY, Precondition.NONE));
+    now = now.plus(Duration.ofMinutes(16));
+
+    assertThat(garbageCollector.eraseGarbage()).isEqualTo(isNeeded ? 0 : 1);
+
+    assertThat(disk.stripesHeld().contains(pack)).isEqualTo(isNeeded);
+    assertThat(index.query(new Query.CountGarbage()).objects()).isZero();
+  }
+
+  @Test
+  void only_the_garbage_that_has_left_the_queue_counts_as_freed() throws IOException {
+    store("key", 1);
+    store("key", 2);
+    now = now.plus(Duration.ofMinutes(16));
+    store("key", 4);
+
+    assertThat(garbageCollector.eraseGarbage()).isOne();
+
+    assertThat(erasedBytes).containsExactly(100L);
+  }
+
+  @Test
+  void only_the_leader_collects_and_between_its_searches_it_only_relieves_full_disks()
+      throws Exception {
+    var upload = completeUpload(1);
+    store("other", 4);
+    store("other", 5);
+    now = now.plus(Duration.ofHours(25));
+
+    garbageCollector.runPasses(false);
+    assertThat(commands).isEmpty();
+
+    garbageCollector.runPasses(true);
+    assertThat(disk.stripesHeld()).extracting(StripeId::serial).containsExactly(5L);
+    assertThat(isRemembered(upload)).isFalse();
+    assertThat(commands).anyMatch(Command.ForgetTombstones.class::isInstance);
+    assertThat(renamesFinishedBefore).containsExactly(now.minusSeconds(60));
+    assertThat(gcWatermarks).hasSize(1);
+
+    store("other", 6);
+    now = now.plus(Duration.ofHours(1));
+    garbageCollector.runPasses(true);
+    assertThat(disk.stripesHeld()).hasSize(2);
+
+    disk.roomFor = 1;
+    unusedBefore = now;
+    garbageCollector.runPasses(true);
+    assertThat(disk.stripesHeld()).extracting(StripeId::serial).containsExactly(6L);
+  }
+
+  @Test
+  void an_idle_process_erases_garbage_but_sends_no_command_for_housekeeping() throws Exception {
+    activity = new Activity(Duration.ZERO);
+    store("key", 1);
+    store("key", 2);
+    garbageCollector.runPasses(true);
+    commands.clear();
+
+    now = now.plus(Duration.ofDays(2));
+    garbageCollector.runPasses(true);
+
+    assertThat(commands).singleElement().isInstanceOf(Command.RemoveGarbage.class);
+  }
+
+  /** A failed upload leaves orphans without any command. */
+  @Test
+  void the_gc_watermark_rises_after_each_change_and_otherwise_once_in_the_orphan_age()
+      throws IOException {
+    garbageCollector.raiseGcWatermarkUnlessQuiet();
+    now = now.plus(CONFIG.orphanAge()).minusMillis(1);
+    garbageCollector.raiseGcWatermarkUnlessQuiet();
+    assertThat(gcWatermarks).hasSize(1);
+
+    now = now.plusMillis(1);
+    garbageCollector.raiseGcWatermarkUnlessQuiet();
+    assertThat(gcWatermarks).hasSize(2);
+
+    now = now.plusSeconds(1);
+    store("key", 1);
+    garbageCollector.raiseGcWatermarkUnlessQuiet();
+    assertThat(gcWatermarks).hasSize(3).isSorted().doesNotHaveDuplicates();
+  }
+
+  @Test
+  void garbage_that_cannot_be_erased_stays_queued_and_is_reported_until_another_process_leads()
+      throws Exception {
+    store("key", 1);
+    store("key", 2);
+    now = now.plus(Duration.ofHours(1));
+    unusedBefore = now;
+    disk.roomFor = 1;
+    disk.failureCount.set(2);
+
+    garbageCollector.runPasses(true);
+    now = now.plus(Duration.ofHours(7));
+
+    assertThat(index.query(new Query.CountGarbage()).objects()).isOne();
+    assertThat(gcWatermarks).as("the other passes run").hasSize(1);
+    assertThat(garbageCollector.workers())
+        .map(Worker::status)
+        .anyMatch(status -> status.backlog().isLate())
+        .filteredOn(status -> status.failure().isPresent())
+        .as("the regular and the early erasure")
+        .hasSize(2);
+
+    garbageCollector.runPasses(false);
+
+    assertThat(garbageCollector.workers())
+        .map(Worker::status)
+        .noneMatch(status -> status.failure().isPresent() || status.backlog().isLate());
+  }
+
+  @Test
+  void an_idle_process_wakes_when_garbage_is_due_and_again_after_a_failure() throws IOException {
+    activity = new Activity(Duration.ZERO);
+    garbageCollector =
+        collector(
+            new GarbageCollectionConfig(Duration.ofMillis(100), CONFIG.orphanAge()),
+            GarbageCollector.Hold.NONE);
+    store("key", 1);
+    store("key", 2);
+    disk.failureCount.set(1);
+    garbageCollector.start(() -> true);
+    Waiting.await(() -> garbageCollector.workers().getLast().status().roundCount() > 0);
+
+    now = now.plusSeconds(1);
+
+    Waiting.await(WAKE_TIMEOUT, () -> disk.stripesHeld().size() == 1);
+  }
+
+  @Test
+  void an_idle_process_with_full_disks_stays_awake_until_the_survey_has_ended() throws IOException {
+    activity = new Activity(Duration.ZERO);
+    store("key", 1);
+    store("key", 2);
+    unusedBefore = now.plusMillis(1);
+    surveyStepCount = 2;
+    disk.roomFor = 1;
+
+    garbageCollector.start(() -> true);
+
+    Waiting.await(WAKE_TIMEOUT, () -> disk.stripesHeld().size() == 1);
+  }
+
+  @Test
+  void no_early_erasure_is_reported_while_all_garbage_is_being_read() throws IOException {
+    store("key", 3);
+    store("key", 4);
+    unusedBefore = now.plusMillis(1);
+    disk.roomFor = 0;
+
+    assertThat(garbageCollector.eraseEarly()).isZero();
+
+    assertThat(garbageCollector.isErasingEarly()).isFalse();
+  }
+
+  /** Without its tombstone, a deleted version would return from the other site. */
+  @Test
+  void tombstones_are_kept_for_ninety_days_and_searched_once_a_day() throws IOException {
+    index.submit(new Command.PutDocument(bucket.id(), DocumentName.REPLICATION, "rules"));
+    // One command reads only 2,000 of them.
+    leaveTombstones("old-", 2_001);
+    now = now.plus(Duration.ofDays(2));
+    leaveTombstones("new-", 1);
+    var list = new Query.ListTombstones(bucket.id(), Optional.empty(), 3);
+
+    now = now.plus(Tombstone.KEPT_FOR).minus(Duration.ofHours(1));
+    garbageCollector.deleteTombstones();
+    assertThat(index.query(list).tombstones())
+        .extracting(Tombstone::key)
+        .containsExactly(new ObjectKey("new-0"));
+
+    now = now.plus(Duration.ofHours(23));
+    garbageCollector.deleteTombstones();
+    assertThat(index.query(list).tombstones()).hasSize(1);
+
+    now = now.plus(Duration.ofHours(2));
+    garbageCollector.deleteTombstones();
+    assertThat(index.query(list).tombstones()).isEmpty();
+  }
+
+  private void leaveTombstones(String prefix, int count) {
+    var puts =
+        IntStream.range(0, count)
+            .mapToObj(i -> HostileCommands.put(bucket.id(), prefix + i))
+            .toList();
+    index.submitAll(puts);
+    index.submitAll(
+        puts.stream()
+            .map(put -> new Command.DeleteObject(bucket.id(), put.key(), Precondition.NONE))
+            .toList());
+  }
+
+  @Test
+  void the_leftovers_of_an_earlier_release_are_counted_once_after_the_upgrade() throws IOException {
+    index = new MemoryIndex(clock, new MemoryRows(Upgrade.OLDEST_LEVEL));
+    makeBucket();
+    store("key", 1);
+    store("key", 2);
+    garbageCollector.countLeftovers();
+    assertThat(commands).isEmpty();
+
+    index.submit(new Command.RaiseFeatureLevel(Ledger.Leftovers.LEVEL));
+    garbageCollector.countLeftovers();
+    assertThat(index.query(new Query.ReadLeftovers())).isPresent();
+
+    commands.clear();
+    garbageCollector.countLeftovers();
+    assertThat(commands).isEmpty();
   }
 
   /** A listing from the start steps over all rows that were just deleted. */
@@ -205,13 +507,7 @@ class GarbageCollectorTest {
   void one_pass_forgets_all_uploads_that_were_completed_long_ago() throws IOException {
     var uploads = new ArrayList<UploadId>();
     for (int i = 1; i <= 1_001; i++) {
-      var upload = createUpload(i);
-      putPart(upload, 1, new StripeId(now.toEpochMilli(), i));
-      var parts = List.of(new Command.CompletedPart(1, new ETag("e")));
-      index.submit(
-          new Command.CompleteUpload(
-              bucket.id(), KEY, upload, parts, new ETag("e"), List.of(), Precondition.NONE));
-      uploads.add(upload);
+      uploads.add(completeUpload(i));
     }
     assertThat(uploads).allMatch(this::isRemembered);
     now = now.plus(Duration.ofHours(25));
@@ -259,6 +555,16 @@ class GarbageCollectorTest {
     assertThat(commit("young", young)).isInstanceOf(Reply.PutObject.Stored.class);
   }
 
+  private UploadId completeUpload(int number) {
+    var upload = createUpload(number);
+    putPart(upload, 1, new StripeId(now.toEpochMilli(), number));
+    var parts = List.of(new Command.CompletedPart(1, new ETag("e")));
+    index.submit(
+        new Command.CompleteUpload(
+            bucket.id(), KEY, upload, parts, new ETag("e"), List.of(), Precondition.NONE));
+    return upload;
+  }
+
   private UploadId createUpload(int number) {
     var upload = new UploadId("%032x".formatted(number));
     index.submit(
@@ -292,17 +598,21 @@ class GarbageCollectorTest {
   }
 
   private Reply.PutObject commit(String key, StripeId stripe) throws IOException {
-    var content = new Content.Striped(List.of(new Extent(stripe, GROUP, 100, 100)));
+    return index.submit(put(key, new Extent(stripe, GROUP, 100, 100)));
+  }
+
+  private Command.PutObject put(String key, Extent extent) {
+    var content = new Content.Striped(List.of(extent));
     var object =
         new NewObject(
             new ETag("e"), 100, "STANDARD", new AccountId("a"), List.of(), List.of(), content);
-    return index.submit(
-        new Command.PutObject(bucket.id(), new ObjectKey(key), object, Precondition.NONE));
+    return new Command.PutObject(bucket.id(), new ObjectKey(key), object, Precondition.NONE);
   }
 
   /** Stripes in memory; only their ids matter. */
   private static final class StripeSet {
-    private final Set<StripeId> held = new HashSet<>();
+    private final Set<StripeId> held = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger failureCount = new AtomicInteger();
     private int roomFor = Integer.MAX_VALUE;
 
     StripeId put(StripeId stripe) {
@@ -357,7 +667,10 @@ class GarbageCollectorTest {
         }
 
         @Override
-        public void erase(Collection<Extent> extents) {
+        public void erase(Collection<Extent> extents) throws IOException {
+          if (failureCount.getAndDecrement() > 0) {
+            throw new IOException("a disk is offline");
+          }
           extents.forEach(extent -> held.remove(extent.stripe()));
         }
       };
