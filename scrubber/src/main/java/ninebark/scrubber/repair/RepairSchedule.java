@@ -474,12 +474,11 @@ final class RepairSchedule {
         Math.min(
             RepairConfig.RETRY_DELAY.toNanos() << doublings,
             RepairConfig.MAX_RETRY_DELAY.toNanos());
-    long bounded = wait <= 0 ? RepairConfig.MAX_RETRY_DELAY.toNanos() : wait;
     // The disks that delayed it may respond again by then.
     queue.delay(
         new RepairQueue.Entry(
             entry.loss(), entry.remainingRedundancy(), entry.attempts() + 1, Set.of()),
-        now.nanos() + bounded);
+        now.nanos() + wait);
   }
 
   private void release(Collection<DiskId> disks) {

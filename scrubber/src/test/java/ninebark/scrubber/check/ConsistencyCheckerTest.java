@@ -26,11 +26,16 @@ import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.MemoryDisk;
+import ninebark.scrubber.StripeReferenceLookup;
+import ninebark.scrubber.repair.StripeReferenceState;
 import ninebark.scrubber.state.CheckTally.Count;
 import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
+import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskState;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConsistencyCheckerTest {
   private final SimulatedStore store = store();
@@ -302,6 +307,50 @@ class ConsistencyCheckerTest {
     assertThat(after.get(Count.ORPHAN_SHARDS)).isEqualTo(writing.shards().size());
     assertThat(store.heldBytes()).isZero();
     assertThat(store.put("late", List.of(writing))).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void a_stripe_at_the_gc_watermark_is_given_up_only_if_its_commit_is_refused(int ageMillis)
+      throws Exception {
+    var stripe = store.write();
+    long watermark = stripe.key().stripe().createdMillis() + ageMillis;
+    store.later(Duration.ofHours(30));
+    store.index.submit(new Command.RaiseGcWatermark(watermark));
+
+    var state = new StripeReferenceLookup(store.index).stateOf(stripe.key());
+    store.checker.finishPass();
+
+    boolean isCommitted = store.put("key", List.of(stripe));
+    assertThat(isCommitted).isEqualTo(ageMillis == 0);
+    assertThat(store.cluster.isComplete(stripe)).isEqualTo(isCommitted);
+    assertThat(state)
+        .isEqualTo(isCommitted ? StripeReferenceState.UNDECIDED : StripeReferenceState.ORPHANED);
+  }
+
+  /** The new map may assign the shard to this disk, and erase it on the other. */
+  @Test
+  void a_misplaced_shard_is_kept_if_the_cluster_map_changes_while_it_is_copied() throws Exception {
+    var stripe = stored("key");
+    int shard = firstShard(stripe);
+    var key = stripe.key().shard(shard);
+    var misplaced = otherDisk(stripe, shard);
+    misplaced.put(MemoryCluster.label(stripe, shard), stripe.shards().get(shard));
+    store.cluster.assignedDisk(key).lose(key);
+    var map = store.cluster.map;
+    var next = new ClusterMap(map.cluster(), map.epoch() + 1, map.disks(), map.groups());
+    store.cluster.listener =
+        (query, _, _) -> {
+          if (query.equals("append")) {
+            store.index.submit(new Command.PublishClusterMap(next));
+          }
+        };
+    store.later(Duration.ofMillis(1));
+
+    store.checker.finishPass();
+
+    assertThat(store.publishedMap().epoch()).isEqualTo(next.epoch());
+    assertThat(misplaced.holds(key)).isTrue();
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.scrubber.state.StripeKey;
@@ -24,6 +25,9 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeId;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The order and the limits of repairs. */
 class RepairScheduleTest {
@@ -516,5 +520,213 @@ class RepairScheduleTest {
     pass(Duration.ofSeconds(2));
     schedule.ended(first, intact(first), world, now);
     assertThat(schedule.begin(world, now)).hasSize(1);
+  }
+
+  @Test
+  void a_waiting_stripe_comes_first_once_another_of_its_disks_goes_offline() {
+    var schedule = new RepairSchedule(config(100, 1, 4));
+    var younger = loss(0, 2, START.plusSeconds(1), 5);
+    schedule.observe(world, now);
+    schedule.report(loss(1, 1, START, 5), world);
+    schedule.report(younger, world);
+
+    // Only the first group has this disk.
+    world.states.put(world.assigned(0, 0), DiskState.OFFLINE);
+    schedule.observe(world, now);
+    assertThat(schedule.countByRemainingRedundancy()).isEqualTo(Map.of(3, 1, 2, 1));
+    assertThat(schedule.begin(world, now)).extracting(PlannedRepair::loss).containsExactly(younger);
+    assertThat(schedule.countByRemainingRedundancy()).isEqualTo(Map.of(3, 1, 2, 1));
+  }
+
+  @Test
+  void a_failed_repair_is_retried_before_its_delay_ends_only_if_the_stripe_gets_weaker() {
+    var schedule = new RepairSchedule(config(100, 4, 4));
+    world.states.put(world.assigned(0, 0), DiskState.OFFLINE);
+    schedule.report(loss(0, 1, START, 5), world);
+    schedule.ended(schedule.begin(world, now).getFirst(), failed(), world, now);
+
+    // This shard has already counted as lost.
+    schedule.report(loss(0, 1, START, 0), world);
+    assertThat(schedule.begin(world, now)).isEmpty();
+
+    schedule.report(loss(0, 1, START, 6), world);
+    assertThat(schedule.begin(world, now)).hasSize(1);
+  }
+
+  /** A refusal would tell the reporter that the loss is forgotten. */
+  @Test
+  void a_known_loss_is_accepted_again_although_the_queue_is_full() {
+    var schedule = new RepairSchedule(config(1, 1, 4));
+    var running = loss(0, 1, START, 5);
+    var waiting = loss(0, 2, START, 5);
+    schedule.report(running, world);
+    schedule.begin(world, now);
+    schedule.report(waiting, world);
+
+    assertThat(schedule.report(running, world)).isTrue();
+    assertThat(schedule.report(waiting, world)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_stripe_joins_a_batch_only_if_a_rebuild_has_reported_all_its_losses(boolean isFirstListed) {
+    var schedule = new RepairSchedule(config(100, 4, 4));
+    var listed = Optional.of(new ListedStripe(100, Map.of(), SCHEME.k()));
+    schedule.report(loss(0, 1, START, 5), listed.filter(_ -> isFirstListed), world);
+    schedule.report(loss(0, 1, START, 6), listed, world);
+
+    assertThat(schedule.begin(world, now).getFirst().listed().isPresent()).isEqualTo(isFirstListed);
+  }
+
+  @Test
+  void a_batch_reads_no_lost_shard_and_no_offline_disk_and_fits_a_message() {
+    var schedule = new RepairSchedule(config(1000, 1, 4));
+    var holders = new HashMap<Integer, DiskId>();
+    var wide =
+        new PlacementGroup(new GroupId(0), Scheme.rs(16, 4), List.copyOf(world.states.keySet()));
+    world.groups.put(wide.id(), wide);
+    IntStream.range(0, 20).forEach(shard -> holders.put(shard, world.assigned(0, shard)));
+    world.states.put(world.assigned(0, 0), DiskState.OFFLINE);
+    world.busy = false;
+    for (int i = 0; i < 1000; i++) {
+      var listed = new ListedStripe(1, holders, 16);
+      schedule.report(loss(0, i, START, 1, 2), Optional.of(listed), world);
+    }
+
+    int largest = 0;
+    while (schedule.hasWork()) {
+      var batch = schedule.batch(schedule.begin(world, now).getFirst());
+      assertThat(batch.getLast().listed().orElseThrow().holders())
+          .hasSize(17)
+          .doesNotContainKeys(0, 1, 2);
+      largest = Math.max(largest, batch.size());
+      batch.forEach(plan -> schedule.ended(plan, intact(plan), world, now));
+    }
+
+    assertThat(largest * 2 * holders.size()).as("holders in one task").isEqualTo(6_000);
+  }
+
+  @Test
+  void batches_in_many_slots_pause_for_longer_than_in_two() {
+    var schedule = new RepairSchedule(config(100, 4, 4));
+    var listed = Optional.of(new ListedStripe(1 << 20, Map.of(), SCHEME.k()));
+    for (int i = 0; i < 50; i++) {
+      schedule.report(loss(0, i, START, 5), listed, world);
+    }
+    var begun = schedule.begin(world, now);
+    assertThat(begun).hasSize(4);
+    pass(Duration.ofSeconds(1));
+    begun.forEach(plan -> schedule.ended(plan, intact(plan), world, now));
+
+    // Four slots that work a tenth of the time take as much as two that work a fifth of it.
+    pass(Duration.ofMillis(8_900));
+    assertThat(schedule.begin(world, now)).isEmpty();
+    assertThat(schedule.untilNextDecision(now)).isEqualTo(Duration.ofMillis(100));
+    pass(Duration.ofMillis(100));
+    assertThat(schedule.begin(world, now)).isNotEmpty();
+  }
+
+  @Test
+  void a_stripe_that_can_lose_two_more_shards_waits_during_a_network_event() {
+    var schedule = new RepairSchedule(config(100, 4, 4));
+    for (int disk = 14; disk < 17; disk++) {
+      world.states.put(new DiskId(new UUID(0, disk)), DiskState.OFFLINE);
+    }
+    schedule.report(loss(0, 1, START, 5, 6), world);
+
+    assertThat(schedule.begin(world, now)).isEmpty();
+  }
+
+  @Test
+  void a_restarted_repair_passes_the_stripes_of_its_group_that_wait_for_the_stuck_disk() {
+    var schedule = new RepairSchedule(config(100, 4, 1));
+    var restarted = loss(0, 2, START.plusSeconds(1), 1, 2);
+    schedule.report(restarted, world);
+    schedule.begin(world, now).getFirst().waitingFor().add(world.assigned(0, 8));
+    schedule.report(loss(0, 1, START, 1, 2), world);
+    pass(Duration.ofSeconds(11));
+    schedule.giveUpStuck(world, now);
+
+    assertThat(schedule.begin(world, now))
+        .extracting(PlannedRepair::loss)
+        .containsExactly(restarted);
+  }
+
+  @Test
+  void a_repair_that_was_stuck_on_its_target_tries_that_disk_again_after_a_delay() {
+    var schedule = new RepairSchedule(config(100, 4, 4));
+    schedule.report(loss(0, 1, START, 1, 2), world);
+    var stuck = schedule.begin(world, now).getFirst();
+    stuck.waitingFor().addAll(List.of(world.assigned(0, 1), world.assigned(0, 2)));
+    pass(Duration.ofSeconds(11));
+    schedule.giveUpStuck(world, now);
+    assertThat(schedule.begin(world, now)).isEmpty();
+
+    pass(Duration.ofMillis(19_700));
+    assertThat(schedule.begin(world, now)).isEmpty();
+    assertThat(schedule.untilNextDecision(now)).isEqualTo(Duration.ofMillis(300));
+
+    pass(Duration.ofMillis(300));
+    assertThat(schedule.begin(world, now).getFirst().targets()).isEqualTo(ShardSet.of(1, 2));
+  }
+
+  @Test
+  void only_a_loss_that_waits_for_its_turn_counts_as_overdue() {
+    var schedule = new RepairSchedule(config(100, 1, 4));
+    world.states.put(world.assigned(0, 0), DiskState.OFFLINE);
+    var offlineDisk = loss(0, 1, START.minusSeconds(3), 0);
+    var unknownGroup = loss(99, 2, START.minusSeconds(2), 0);
+    var unknownShard = loss(1, 3, START.minusSeconds(1), SCHEME.n());
+    List.of(offlineDisk, unknownGroup, unknownShard).forEach(loss -> schedule.report(loss, world));
+    assertThat(schedule.begin(world, now)).isEmpty();
+
+    schedule.report(loss(1, 4, START, 0), world);
+    pass(Duration.ofMinutes(1));
+    // The return of another disk changes nothing.
+    for (var state : List.of(DiskState.FULL, DiskState.UP)) {
+      world.states.put(world.assigned(0, 1), state);
+      schedule.observe(world, now);
+    }
+
+    assertThat(schedule.oldestDue()).contains(START);
+    assertThat(schedule.losses()).contains(offlineDisk, unknownGroup, unknownShard);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, false", "4, true"})
+  void there_is_work_until_the_last_repair_ends_and_it_is_urgent_without_redundancy(
+      int lostCount, boolean isUrgent) {
+    var schedule = new RepairSchedule(config(100, 4, 4));
+    schedule.report(loss(0, 1, START, IntStream.range(0, lostCount).toArray()), world);
+    assertThat(schedule.hasWork()).isTrue();
+
+    var plan = schedule.begin(world, now).getFirst();
+    assertThat(schedule.hasWork()).isTrue();
+    assertThat(schedule.isUrgent()).isEqualTo(isUrgent);
+
+    schedule.ended(plan, intact(plan), world, now);
+    assertThat(schedule.hasWork()).isFalse();
+    assertThat(schedule.isUrgent()).isFalse();
+  }
+
+  /** Otherwise no repair would ever end on slow drives. */
+  @Test
+  void a_repair_is_stuck_only_after_five_times_the_usual_duration() {
+    var schedule = new RepairSchedule(config(100, 1, 4));
+    // The usual duration moves a tenth of the way to the latest, and ignores failures.
+    for (int seconds : new int[] {8, 28, 1}) {
+      pass(Duration.ofHours(1));
+      schedule.report(loss(0, 1, START, 5), world);
+      var plan = schedule.begin(world, now).getFirst();
+      pass(Duration.ofSeconds(seconds));
+      schedule.ended(plan, seconds == 1 ? failed() : intact(plan), world, now);
+    }
+    pass(Duration.ofHours(1));
+    assertThat(schedule.begin(world, now)).hasSize(1);
+
+    pass(Duration.ofSeconds(50));
+    assertThat(schedule.giveUpStuck(world, now)).isEmpty();
+    pass(Duration.ofSeconds(1));
+    assertThat(schedule.giveUpStuck(world, now)).hasSize(1);
   }
 }

@@ -1,8 +1,10 @@
 package ninebark.scrubber.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,11 +17,13 @@ import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.state.StripeLoss;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.background.ParallelTasks;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The reads, verification and writes of one repair, and its state after an early end. */
 class StripeRepairTest {
@@ -27,7 +31,7 @@ class StripeRepairTest {
   private static final int SHARD_BYTES = 4096;
 
   private final Random random = new Random(11);
-  private final MemoryCluster cluster = new MemoryCluster(SCHEME, 12, 6, random);
+  private MemoryCluster cluster = new MemoryCluster(SCHEME, 12, 6, random);
   private StripeReferenceState referenceState = StripeReferenceState.REFERENCED;
   private long number;
 
@@ -249,10 +253,11 @@ class StripeRepairTest {
       cluster.listener =
           (query, _, _) -> {
             if (query.equals("erase")) {
-              throw new IOException("timed out");
+              throw new IOException("the disk stutters");
             }
           };
       assertThat(repair().run(plan)).isInstanceOf(RepairOutcome.Attempted.class);
+
       cluster.listener = (_, _, _) -> {};
       assertThat(repair().run(plan)).isEqualTo(new RepairOutcome.Unreferenced());
       assertThat(disk.holds(key)).isFalse();
@@ -358,6 +363,185 @@ class StripeRepairTest {
         .describedAs("k+1 shards are too few to find the wrong one")
         .isPresent();
     assertThat(outcome.work().repairedCount()).isZero();
+  }
+
+  private void useThreeParityShards() {
+    cluster = new MemoryCluster(Scheme.rs(6, 3), 12, 6, random);
+  }
+
+  private void forge(Stripe stripe, int shard) {
+    cluster.assignedDisk(stripe.key().shard(shard)).forge(stripe.key().shard(shard), 7);
+  }
+
+  private RepairOutcome.Attempted run(PlannedRepair plan) throws InterruptedException {
+    return (RepairOutcome.Attempted) repair().run(plan);
+  }
+
+  /** Any k shards agree with each other, so the wrong one would become a source. */
+  @Test
+  void a_suspect_is_not_cleared_by_as_few_shards_as_the_code_needs() throws Exception {
+    var stripe = write();
+    lose(stripe, 0);
+    lose(stripe, 1);
+    forge(stripe, 5);
+
+    var outcome = run(plan(stripe, ShardSet.of(0, 1), ShardSet.of(5)));
+
+    assertThat(outcome.problem()).hasValue("too few shards are left to find out which is wrong");
+    assertThat(outcome.intact()).isEqualTo(ShardSet.EMPTY);
+    cluster.checkNothingWrongBut(Set.of(stripe.key().shard(5)));
+  }
+
+  @Test
+  void a_wrong_source_is_named_and_the_next_attempt_repairs_it_and_the_lost_shard()
+      throws Exception {
+    useThreeParityShards();
+    var stripe = write();
+    lose(stripe, 0);
+    // This shard is asked first, so it takes part in any case.
+    forge(stripe, 1);
+
+    var first = attempt(stripe, 0);
+    assertThat(first.wrong()).isEqualTo(ShardSet.of(1));
+
+    var second = run(plan(stripe, ShardSet.of(0), first.wrong()));
+    assertThat(second.problem()).isEmpty();
+    assertThat(second.work().writtenBytes()).isEqualTo(2L * SHARD_BYTES);
+    assertThat(cluster.isComplete(stripe)).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, 'shard 5 has changed, and is compared again'",
+    "false, no other shard can verify it now"
+  })
+  void a_wrong_shard_is_not_replaced_if_it_has_changed_or_nothing_verifies_its_replacement(
+      boolean hasChanged, String problem) throws Exception {
+    var stripe = write();
+    forge(stripe, 5);
+    var key = stripe.key().shard(5);
+    cluster.listener =
+        (query, _, of) -> {
+          if (query.equals("attests") && of.shard() == 0 && hasChanged) {
+            cluster.assignedDisk(key).put(MemoryCluster.label(stripe, 5), stripe.shards().get(5));
+          } else if (query.equals("attests") && of.shard() == 0) {
+            throw new IOException("the disk stutters");
+          }
+        };
+
+    var outcome = run(plan(stripe, ShardSet.EMPTY, ShardSet.of(5)));
+
+    assertThat(outcome.problem()).hasValue(problem);
+    assertThat(outcome.intact()).isEqualTo(ShardSet.EMPTY);
+    assertThat(outcome.work().repairedCount()).isZero();
+  }
+
+  /** Otherwise a stripe that can be read would count as lost, or its rest would be erased. */
+  @Test
+  void shards_that_were_reported_as_lost_serve_as_sources_if_they_are_readable_after_all()
+      throws Exception {
+    var stripe = write();
+    lose(stripe, 0);
+    var loss = new StripeLoss(stripe.key(), ShardSet.of(0, 1, 2), ShardSet.EMPTY, Instant.EPOCH);
+    var group = cluster.group(stripe.key().group());
+
+    var outcome = run(new PlannedRepair(1, loss, ShardSet.of(0), group, 0, 0, Set.of()));
+
+    assertThat(outcome.problem()).isEmpty();
+    assertThat(cluster.isComplete(stripe)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_stripe_without_redundancy_does_not_wait_for_an_offline_disk_to_verify_its_repair(
+      boolean isReachable) throws Exception {
+    var stripe = write();
+    lose(stripe, 0);
+    var offline = cluster.assignedDisk(stripe.key().shard(1));
+    offline.state = DiskState.OFFLINE;
+    if (!isReachable) {
+      cluster.disks.remove(offline.id());
+    }
+
+    assertThat(attempt(stripe, 0).intact()).isEqualTo(ShardSet.of(0));
+  }
+
+  @Test
+  void a_disk_that_has_delayed_an_attempt_is_not_asked_while_enough_others_are_left()
+      throws Exception {
+    useThreeParityShards();
+    for (int slow = 1; slow < 9; slow++) {
+      var stripe = write();
+      lose(stripe, 0);
+      var asked = new ArrayList<Integer>();
+      cluster.listener = (_, _, key) -> asked.add(key.shard());
+      var first = plan(stripe, ShardSet.of(0), ShardSet.EMPTY);
+      var avoid = Set.of(first.group().disks().get(slow));
+
+      var _ = run(new PlannedRepair(1, first.loss(), first.targets(), first.group(), 2, 1, avoid));
+
+      assertThat(cluster.isComplete(stripe)).isTrue();
+      assertThat(asked).doesNotContain(slow);
+    }
+  }
+
+  @Test
+  void a_shard_that_a_move_has_not_copied_yet_is_a_source_and_does_not_count_as_lost()
+      throws Exception {
+    var stripe = write();
+    lose(stripe, 0);
+    var group = cluster.group(stripe.key().group());
+    var target =
+        cluster.disks.keySet().stream().filter(id -> !group.uses(id)).findFirst().orElseThrow();
+    cluster.map =
+        cluster.map.withGroups(
+            cluster.map.groups().stream()
+                .map(each -> each.equals(group) ? each.withMove(3, target) : each)
+                .toList());
+
+    var outcome = attempt(stripe, 0);
+
+    assertThat(outcome.intact()).isEqualTo(ShardSet.of(0));
+    assertThat(outcome.alsoUnreadable()).isEqualTo(ShardSet.EMPTY);
+    assertThat(outcome.work().unverifiedCount()).isZero();
+  }
+
+  @Test
+  void shards_of_another_code_than_that_of_their_group_are_left_alone() throws Exception {
+    var stripe = write();
+    lose(stripe, 0);
+    var real = plan(stripe, ShardSet.of(0), ShardSet.EMPTY);
+    var other = new PlacementGroup(real.group().id(), Scheme.rs(5, 3), real.group().disks());
+
+    var outcome = run(new PlannedRepair(1, real.loss(), real.targets(), other, 1, 0, Set.of()));
+
+    assertThat(outcome.problem()).hasValueSatisfying(why -> assertThat(why).contains("coded as"));
+    assertThat(cluster.intactShards(stripe)).hasSize(SCHEME.n() - 1);
+  }
+
+  @Test
+  void an_interrupt_ends_the_attempt_instead_of_counting_as_the_fault_of_a_disk() {
+    // The label, the confirmation of the loss, the witness, and the reconstruction.
+    for (var step : List.of("label", "read", "attests", "append")) {
+      var stripe = write();
+      lose(stripe, 0);
+      var later = new ArrayList<String>();
+      cluster.listener =
+          (query, _, _) -> {
+            if (Thread.currentThread().isInterrupted()) {
+              later.add(query);
+            } else if (query.equals(step)) {
+              Thread.currentThread().interrupt();
+              throw new InterruptedIOException();
+            }
+          };
+
+      var thrown = catchThrowable(() -> attempt(stripe, 0));
+
+      assertThat(Thread.interrupted()).as(step).isFalse();
+      assertThat(thrown).as(step).isInstanceOf(InterruptedException.class);
+      assertThat(later).as(step).isEmpty();
+    }
   }
 
   /** The kill of the process. */
