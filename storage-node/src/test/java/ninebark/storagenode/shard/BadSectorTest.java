@@ -48,14 +48,14 @@ class BadSectorTest {
     var sample = filledDisk(phase, new TreeSet<>());
     for (int container : sample.store.containers()) {
       long end = sample.index.container(container).orElseThrow().endOffset();
-      for (int offset = 0; offset < end; offset += PAGE_BYTES) {
+      for (int offset = 0; offset < end; offset += PAGE_BYTES * SimulatedDisk.STRIDE) {
         run(phase, container, offset, 1);
         run(phase, container, offset, 3);
         caseCount++;
       }
     }
     sample.store.close();
-    assertThat(caseCount).isGreaterThan(25);
+    assertThat(caseCount * SimulatedDisk.STRIDE).isGreaterThan(25);
   }
 
   private static SimulatedDisk filledDisk(Phase phase, Set<Integer> live) throws IOException {

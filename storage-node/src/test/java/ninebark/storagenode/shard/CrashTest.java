@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Test;
 /** Compares the shards after a crash at any moment with a simple model of the acknowledged ones. */
 @Tag("gate")
 class CrashTest {
+  private static final int SEEDS = Integer.getInteger("ninebark.seeds", 60);
+
   /** A disk, and the model of its shards. */
   private static final class History {
     final SimulatedDisk disk;
@@ -178,7 +180,7 @@ class CrashTest {
   @Test
   void acknowledged_shards_survive_a_crash_at_every_operation() throws IOException {
     long seed = Seeds.choose(20_261_121L);
-    for (int crashAt = 1; crashAt <= 100; crashAt++) {
+    for (int crashAt = 1; crashAt <= 100; crashAt += SimulatedDisk.STRIDE) {
       run(seed, crashAt, crashAt % 2 == 0);
     }
   }
@@ -186,7 +188,7 @@ class CrashTest {
   @Test
   void acknowledged_shards_survive_random_histories_with_crashes() throws IOException {
     long base = Seeds.choose();
-    for (long seed = base; seed < base + 60; seed++) {
+    for (long seed = base; seed < base + SEEDS; seed++) {
       try {
         run(seed, 1 + (int) Math.floorMod(seed * 7919, 200L), seed % 3 == 0);
       } catch (IOException | AssertionError failure) {

@@ -5,9 +5,12 @@ import static ninebark.storagenode.shard.SimulatedDisk.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchIOException;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Punches holes beside power cuts, failing calls, readers, damage and a wrong shard index. */
@@ -69,7 +73,8 @@ class ReclaimerTest {
   @Tag("gate")
   void a_power_cut_at_any_step_loses_no_shard_and_no_space_and_revives_nothing()
       throws IOException {
-    for (int bytes = BYTES; bytes < BYTES + DiskFile.SECTOR_BYTES; bytes += Soak.choose(40, 8)) {
+    int stride = Soak.choose(40, 8) * SimulatedDisk.STRIDE;
+    for (int bytes = BYTES; bytes < BYTES + DiskFile.SECTOR_BYTES; bytes += stride) {
       boolean wasCut = true;
       for (int step = 1; wasCut; step++) {
         store(100L * bytes + step, 13, bytes);
@@ -102,6 +107,163 @@ class ReclaimerTest {
         disk.store.close();
       }
     }
+  }
+
+  /** A drive may tear a write between two sectors, and a hole takes whole pages. */
+  @ParameterizedTest
+  @ValueSource(ints = {8, 56, 64})
+  void a_filler_that_begins_just_before_the_end_of_a_page_survives_a_power_cut(int distance)
+      throws IOException {
+    store(1, 2, 3_000);
+    long offset = disk.index.find(key(1)).orElseThrow().position().offset();
+    int firstBytes = (int) (3_000 + DiskFile.PAGE_BYTES - distance - offset);
+    for (int seed = 0; seed < 6; seed++) {
+      boolean wasCut = true;
+      for (int step = 1; wasCut; step++) {
+        disk.store.close();
+        store(1_000_003L * seed + 1_009L * step + distance, 1, firstBytes);
+        disk.put(1, BYTES);
+        disk.put(2, firstBytes);
+        erase(1);
+        disk.files.crashAfter(step);
+        try {
+          disk.reclaim();
+        } catch (IOException _) {
+          assertThat(disk.files.isDead()).isTrue();
+        }
+        wasCut = disk.files.isDead();
+        disk.crashAndOpen(true);
+        assertHoldsOnly(firstBytes, 0, 2);
+      }
+    }
+  }
+
+  private enum Disturbance {
+    ERASURE,
+    REPLACEMENT,
+    FAILED_WRITE,
+    FAILED_FSYNC;
+
+    boolean isRequest() {
+      return this == ERASURE || this == REPLACEMENT;
+    }
+  }
+
+  /**
+   * A request comes between two reads of the reclaimer, and a failure hits the disk's writer. After
+   * a start, the reclaimer reads all headers.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "ERASURE, true, false",
+    "ERASURE, false, false",
+    "REPLACEMENT, true, true",
+    "FAILED_WRITE, true, true",
+    "FAILED_FSYNC, true, false",
+    "FAILED_FSYNC, false, true"
+  })
+  void a_disturbance_at_any_step_loses_no_shard_and_no_space_and_revives_nothing(
+      Disturbance disturbance, boolean isAfterStart, boolean isCut) throws IOException {
+    var maintenance = Thread.currentThread();
+    var left = new AtomicInteger(-1);
+    TimedFiles.Device device =
+        () -> {
+          if (Thread.currentThread().equals(maintenance) == disturbance.isRequest()
+              && left.decrementAndGet() == 0) {
+            assertThatCode(() -> disturb(disturbance)).doesNotThrowAnyException();
+          }
+        };
+    for (int access = 1; ; access++) {
+      store(access, 13, BYTES);
+      if (!isAfterStart) {
+        openOn(device);
+      }
+      erase(1, 2, 5, 6, 7, 8, 9, 11);
+      if (isAfterStart) {
+        openOn(device);
+      }
+      left.set(access);
+      var _ = catchIOException(disk.store::maintain);
+      if (left.getAndSet(-1) > 0) {
+        assertThat(access).isGreaterThan(5);
+        return;
+      }
+      disk.files.failWrites(0);
+      disk.files.failFsyncs(0);
+      var kept =
+          disturbance == Disturbance.ERASURE ? new int[] {0, 4, 12} : new int[] {0, 3, 4, 10, 12};
+      assertThat(disk.index.isMarkedDamaged).isFalse();
+      if (isCut) {
+        disk.crashAndOpen(true);
+        assertHoldsOnly(BYTES, kept);
+      }
+      disk.reclaim();
+      disk.reclaim();
+      assertThat(disk.store.containers()).doesNotContain(2);
+      assertThat(disk.store.status().reclaimableBytes()).isZero();
+      assertThat(disk.files.allocatedBytes(FIRST)).isLessThan(4L * BYTES);
+      disk.crashAndOpen(true);
+      assertHoldsOnly(BYTES, kept);
+      disk.store.close();
+    }
+  }
+
+  private void disturb(Disturbance disturbance) throws IOException {
+    switch (disturbance) {
+      case ERASURE -> erase(3, 10);
+      case REPLACEMENT -> disk.put(3, BYTES);
+      case FAILED_WRITE -> disk.files.failWrites(1);
+      case FAILED_FSYNC -> disk.files.failFsyncs(1);
+    }
+  }
+
+  /** Each erasure leaves a tombstone, a filler and partial pages, until they are merged. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shards_that_are_erased_one_by_one_leave_little_behind_and_the_status_is_exact(
+      boolean punchesHoles) throws IOException {
+    int bytes = 5_000;
+    store(1, 60, bytes);
+    disk.files.setPunchesHoles(punchesHoles);
+    var doomed = new ArrayList<>(IntStream.range(0, 60).filter(n -> n % 12 != 0).boxed().toList());
+    Collections.shuffle(doomed, disk.random);
+    for (int number : doomed) {
+      erase(number);
+      disk.reclaim();
+      assertThat(disk.store.status().usedBytes()).isEqualTo(disk.allocatedBytes());
+    }
+    disk.store.close();
+    disk.open();
+
+    assertThat(disk.store.maintain()).isFalse();
+    assertThat(disk.allocatedBytes()).isLessThan(5L * bytes + 20L * DiskFile.PAGE_BYTES);
+    disk.loseIndexAndOpen();
+    assertHoldsOnly(bytes, 0, 12, 24, 36, 48);
+  }
+
+  /** The disk is in use, so a container with less garbage waits for a quiet moment. */
+  @ParameterizedTest
+  @CsvSource({
+    "1, true, false, false",
+    "2, true, false, true",
+    "4, true, true, false",
+    "2, false, true, false"
+  })
+  void without_holes_a_container_is_copied_at_once_if_it_is_half_garbage_or_space_is_short(
+      int erasedCount, boolean hasSpace, boolean isCopied, boolean isPending) throws IOException {
+    store(1, 51, BYTES);
+    disk.files.setPunchesHoles(false);
+    for (int first = 0; first < 50; first += 5) {
+      erase(IntStream.range(first, first + erasedCount).toArray());
+    }
+    if (!hasSpace) {
+      disk.files.setSpace(disk.allocatedBytes() + 12L * BYTES);
+    }
+
+    disk.reclaim();
+
+    assertThat(disk.store.containers().contains(1)).isEqualTo(!isCopied);
+    assertThat(hasSpace && disk.store.awaitsCompaction()).isEqualTo(isPending);
   }
 
   @ParameterizedTest
@@ -276,7 +438,6 @@ class ReclaimerTest {
   /** Erases three shards and punches their hole just before a reader's access to the drive. */
   private void punchBeforeAccess(int access) throws IOException {
     store(1, 6, BYTES);
-    disk.store.close();
     var left = new AtomicInteger(access);
     TimedFiles.Device device =
         () -> {
@@ -286,6 +447,12 @@ class ReclaimerTest {
             assertThatCode(disk::reclaim).doesNotThrowAnyException();
           }
         };
+    openOn(device);
+  }
+
+  /** Restarts the disk on a device that sees each access. */
+  private void openOn(TimedFiles.Device device) throws IOException {
+    disk.store.close();
     var files = new TimedFiles(disk.files, device);
     disk.store =
         ShardStore.open(

@@ -37,6 +37,9 @@ final class SimulatedDisk {
       new DiskIdentity(
           new UUID(1, 1), new DiskId(new UUID(2, 2)), "node-1", "az-1", new UUID(3, 3));
 
+  /** Sweeps try one of this many cases. Mutation testing sets it, because it repeats them. */
+  static final int STRIDE = Integer.getInteger("ninebark.stride", 1);
+
   final Random random;
   final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   final ShardStoreConfig config;
@@ -83,8 +86,10 @@ final class SimulatedDisk {
 
   /** Runs the maintenance until it has nothing left to do at once. */
   void reclaim() throws IOException {
-    while (store.maintain()) {
-      Thread.onSpinWait();
+    for (int count = 0; store.maintain(); count++) {
+      if (count == 500) {
+        throw new AssertionError("the maintenance never ends");
+      }
     }
   }
 
