@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +24,7 @@ import ninebark.storagenode.ShardMissingException;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.TimedFiles;
+import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -56,7 +58,7 @@ class ReclaimerTest {
   }
 
   private void assertHoldsOnly(int bytes, int... numbers) throws IOException {
-    assertThat(disk.store.list(Optional.empty(), 100))
+    assertThat(disk.store.list(Optional.empty(), 1_000))
         .map(StoredShard::key)
         .hasSameElementsAs(IntStream.of(numbers).mapToObj(SimulatedDisk::key).toList());
     for (int number : numbers) {
@@ -88,13 +90,7 @@ class ReclaimerTest {
           disk.store.close();
           disk.open();
         }
-        disk.files.crashAfter(step);
-        try {
-          disk.reclaim();
-        } catch (IOException _) {
-          assertThat(disk.files.isDead()).isTrue();
-        }
-        wasCut = disk.files.isDead();
+        wasCut = reclaimUntilPowerCut(step);
         disk.crashAndOpen(disk.random.nextBoolean());
         assertHoldsOnly(bytes, 0, 4, 10, 12);
         disk.reclaim();
@@ -107,6 +103,91 @@ class ReclaimerTest {
         disk.store.close();
       }
     }
+  }
+
+  /** Returns false if the work has ended before this step. */
+  private boolean reclaimUntilPowerCut(int step) {
+    disk.files.crashAfter(step);
+    try {
+      disk.reclaim();
+    } catch (IOException _) {
+      assertThat(disk.files.isDead()).isTrue();
+    }
+    return disk.files.isDead();
+  }
+
+  @Test
+  void a_power_cut_revives_no_shard_whose_tombstone_is_in_the_same_container() throws IOException {
+    for (int seed = 0; seed < 6; seed++) {
+      boolean wasCut = true;
+      for (int step = 1; wasCut; step++) {
+        store(1_000_003L * seed + 1_009L * step, 4, 3_000);
+        erase(1, 2);
+        disk.put(4, 3_000);
+        disk.store.close();
+        disk.open();
+        wasCut = reclaimUntilPowerCut(step);
+        disk.crashAndOpen(true);
+        assertHoldsOnly(3_000, 0, 3, 4);
+        disk.store.close();
+      }
+    }
+  }
+
+  /**
+   * A container is deleted when its row lists no needed tombstone, and that could revive shards.
+   */
+  @Test
+  void every_erased_shard_has_a_counted_tombstone_until_it_is_gone() throws IOException {
+    store(Seeds.choose(), 60, BYTES);
+    var live = new ArrayList<>(IntStream.range(0, 60).boxed().toList());
+    for (int number = 60; number < 260; number++) {
+      disk.put(number, BYTES);
+      live.add(number);
+      // Many shards die young, so that tombstones lie in containers that are due themselves.
+      int range = disk.random.nextBoolean() ? 8 : live.size();
+      erase(live.remove(live.size() - 1 - disk.random.nextInt(range)));
+      disk.reclaimSteps(disk.random.nextInt(2));
+
+      var rows = new HashMap<Integer, ContainerStats>();
+      disk.index.forEachContainer((row, container) -> rows.put(container, row));
+      rows.forEach(
+          (container, row) -> {
+            long bytes =
+                rows.values().stream()
+                    .mapToLong(holder -> holder.tombstones().sum(container::equals))
+                    .sum();
+            assertThat(bytes / RecordFormat.TOMBSTONE_BYTES)
+                .as("tombstones for container %d", container)
+                .isGreaterThanOrEqualTo(row.erasedBytes() / BYTES);
+          });
+    }
+    disk.loseIndexAndOpen();
+    assertHoldsOnly(BYTES, live.stream().mapToInt(number -> number).toArray());
+  }
+
+  /** A start reads all rows. */
+  @Test
+  void a_row_forgets_the_tombstones_whose_shards_are_gone() throws IOException {
+    store(1, 3, BYTES);
+    erase(1);
+    disk.reclaim();
+    assertThat(disk.index.container(1).orElseThrow().tombstones().targetCount()).isZero();
+  }
+
+  @Test
+  void space_that_could_not_be_freed_is_not_promised_to_uploads_but_wakes_the_maintenance()
+      throws IOException {
+    store(1, 6, BYTES);
+    erase(1);
+    disk.files.failPunches(1);
+
+    var _ = disk.store.maintain();
+
+    assertThat(disk.store.status().reclaimableBytes()).isZero();
+    assertThat(disk.store.needsMaintenance()).isTrue();
+    disk.reclaim();
+    assertThat(disk.store.needsMaintenance()).isFalse();
   }
 
   /** A drive may tear a write between two sectors, and a hole takes whole pages. */
@@ -125,13 +206,7 @@ class ReclaimerTest {
         disk.put(1, BYTES);
         disk.put(2, firstBytes);
         erase(1);
-        disk.files.crashAfter(step);
-        try {
-          disk.reclaim();
-        } catch (IOException _) {
-          assertThat(disk.files.isDead()).isTrue();
-        }
-        wasCut = disk.files.isDead();
+        wasCut = reclaimUntilPowerCut(step);
         disk.crashAndOpen(true);
         assertHoldsOnly(firstBytes, 0, 2);
       }
