@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import ninebark.metadata.AccountId;
@@ -80,7 +81,8 @@ class GarbageCollectorTest {
   private Activity activity = Activity.constant();
   private int listingsFromStartCount;
   private final List<Command<?>> commands = new ArrayList<>();
-  private final List<Instant> renamesFinishedBefore = new ArrayList<>();
+  private final List<Instant> renamesFinishedBefore = new CopyOnWriteArrayList<>();
+  private final AtomicInteger renameFailureCount = new AtomicInteger();
   private final ForwardingIndex counting =
       new ForwardingIndex() {
         @Override
@@ -99,7 +101,10 @@ class GarbageCollectorTest {
         }
 
         @Override
-        public void finishTransfers(long beforeMillis) {
+        public void finishTransfers(long beforeMillis) throws IOException {
+          if (renameFailureCount.getAndDecrement() > 0) {
+            throw new IOException("a partition has no leader");
+          }
           renamesFinishedBefore.add(Instant.ofEpochMilli(beforeMillis));
         }
 
@@ -396,6 +401,20 @@ class GarbageCollectorTest {
     now = now.plusSeconds(1);
 
     Waiting.await(WAKE_TIMEOUT, () -> disk.stripesHeld().size() == 1);
+  }
+
+  @Test
+  void an_idle_process_without_garbage_retries_a_failed_pass() {
+    activity = new Activity(Duration.ZERO);
+    renameFailureCount.set(1);
+    garbageCollector =
+        collector(
+            new GarbageCollectionConfig(Duration.ZERO, CONFIG.orphanAge()),
+            GarbageCollector.Hold.NONE);
+
+    garbageCollector.start(() -> true);
+
+    Waiting.await(WAKE_TIMEOUT, () -> !renamesFinishedBefore.isEmpty());
   }
 
   @Test
