@@ -17,9 +17,13 @@ record History(UUID id, Map<UUID, Long> inherited) {
     inherited = Map.copyOf(inherited);
   }
 
-  /** Returns a new history that has the changes of this one up to an epoch. */
+  /**
+   * Returns a new history that has the changes of this one up to an epoch. That epoch may lie in an
+   * earlier history, as after a recovery from a snapshot, whose later changes are then lost too.
+   */
   History branchAfter(long epoch) {
     var all = new HashMap<>(inherited);
+    all.replaceAll((_, last) -> Math.min(last, epoch));
     all.put(id, epoch);
     return new History(UUID.randomUUID(), all);
   }

@@ -19,7 +19,7 @@ import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs all sequences of three starts with every subset of the drives, through the real {@link
@@ -62,8 +62,12 @@ class OneHistoryTest {
   private Flaw flaw = Flaw.NONE;
   private long startCount;
 
+  static IntStream driveCounts() {
+    return IntStream.rangeClosed(2, Integer.getInteger("ninebark.mostDrives", 6));
+  }
+
   @ParameterizedTest
-  @ValueSource(ints = {2, 3, 4, 5, 6})
+  @MethodSource("driveCounts")
   void no_sequence_of_starts_loses_an_acknowledged_write(int driveCount) throws IOException {
     int faultCount = driveCount <= Soak.choose(3, 4) ? 2 : 1;
     explore(first(driveCount), START_COUNT, faultCount);
