@@ -150,7 +150,7 @@ public final class MinioPolicy {
   /**
    * Translates a policy.
    *
-   * @param missing takes the actions without a counterpart
+   * @param missing takes the actions, condition keys and resources that have no effect here
    */
   public static ObjectNode translate(JsonNode policy, Consumer<String> missing) {
     var translated = JsonNodeFactory.instance.objectNode();
@@ -164,6 +164,10 @@ public final class MinioPolicy {
               statement.path("Condition"),
               statement.path("Effect").asString("").equals("Deny"),
               missing);
+      Stream.of("Resource", "NotResource")
+          .flatMap(field -> texts(statement.path(field)).stream())
+          .filter(resource -> !hasKnownVariables(resource))
+          .forEach(missing);
       if (conditions.isEmpty() || isOnlyForOthers(statement)) {
         continue;
       }

@@ -248,6 +248,55 @@ class GrantsTest {
     assertThat(found instanceof Policy.Decision.Allowed).isEqualTo(matches);
   }
 
+  /** Stored policies name users by ids, so that a later user of the same name inherits nothing. */
+  @Test
+  void all_principals_and_no_other_texts_are_replaced_in_the_text_of_a_policy() {
+    var text =
+        """
+        {"Statement": [{"Sid": "old", "Principal": {"AWS": ["%s", "k\\u0065pt"]}},
+         {"NotPrincipal" : "%s", "Condition": {"StringEquals": {"aws:username": ["old"]}}}]}""";
+
+    assertThat(
+            PrincipalText.replace(
+                text.formatted("old", "o\\\"ld\\\\"), name -> name.equals("kept") ? name : "new"))
+        .isEqualTo(text.formatted("new", "new"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          'Action':'s3:GetObject','NotAction':[] | true  | false
+          'Action':[],'NotAction':'s3:GetObject' | false | true
+          """)
+  void an_empty_list_beside_actions_or_their_exceptions_selects_nothing(
+      String actions, boolean reads, boolean writes) {
+    var policy = ofIdentity("{'Effect':'Allow',%s,'Resource':'*'}".formatted(actions));
+
+    assertThat(List.of(GET, PUT))
+        .map(action -> allows(policy, USER, action))
+        .containsExactly(reads, writes);
+  }
+
+  /** An older gateway that cannot parse a policy cannot enforce its denials either. */
+  @ParameterizedTest
+  @CsvSource({
+    "s3:*DefaultStorageClass, true",
+    "s3:Put*,                 false",
+    "s3:HeadBucket,           false"
+  })
+  void a_policy_needs_level_four_if_older_gateways_would_not_know_one_of_its_actions(
+      String action, boolean needs) {
+    var everyone = "'Principal':'*'";
+
+    assertThat(
+            ofBucket(statement("Allow", GET, everyone), statement("Deny", action, everyone))
+                .needsLevelFour())
+        .isEqualTo(needs);
+  }
+
   /** Evaluates statements of MinIO, in a call of its admin API or, with "-", outside that API. */
   private static boolean minioAllows(String action, String call, String... statements) {
     ConditionValues values =
@@ -283,6 +332,13 @@ class GrantsTest {
             document("{'Effect':'Allow','Action':['kms:*'],'Resource':['arn:minio:kms:::mine']}"));
 
     assertThat(translated).contains("\"Resource\":[\"arn:minio:kms:::mine\"]");
+  }
+
+  @Test
+  void a_right_of_minio_to_the_server_does_not_depend_on_its_resources() {
+    var granting = "{'Effect':'Allow','Action':'admin:GetUser','Resource':'arn:aws:s3:::*'}";
+
+    assertThat(minioAllows("iam:GetUser", "-", granting)).isTrue();
   }
 
   @ParameterizedTest

@@ -82,7 +82,33 @@ class MinioPolicyTest {
         .isEqualTo("{\"StringNotEquals\":{\"aws:username\":\"y\"}}");
     assertThat(translated.get(1).get("Resource").toString())
         .isEqualTo("[\"arn:aws:s3:::${aws:username}/c\"]");
-    assertThat(missing).containsOnly("jwt:sub");
+    assertThat(missing).containsOnly("jwt:sub", "arn:aws:s3:::${jwt:sub}/*");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          Deny  | s3:*  | Resource    | arn:aws:s3:::home/${jwt:sub}/*
+          Allow | s3:*  | Resource    | arn:aws:s3:::home/${jwt:sub}/*
+          Allow | s3:*  | NotResource | arn:aws:s3:::home/${jwt:sub}/*
+          Allow | kms:* | Resource    | arn:minio:kms:::mine
+          """)
+  void a_resource_that_loses_its_effect_is_reported(
+      String effect, String action, String field, String resource) {
+    var policy =
+        "{'Statement': {'Effect': '%s', 'Action': '%s', '%s': '%s'}}"
+            .formatted(effect, action, field, resource);
+
+    var _ = MinioPolicy.translate(JSON.readTree(policy.replace('\'', '"')), missing::add);
+
+    assertThat(missing).containsExactly(resource);
+  }
+
+  @Test
+  void a_text_that_is_no_json_is_left_for_the_parser_to_refuse() {
+    assertThat(MinioPolicy.translate("{")).isEqualTo("{");
   }
 
   @Test

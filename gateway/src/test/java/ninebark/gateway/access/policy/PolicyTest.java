@@ -64,6 +64,8 @@ class PolicyTest {
         "{'Version':'2008-10-17','Statement':[" + READ + "," + READ + "]}",
         "{'Statement':{'Sid':'a','Effect':'Deny','NotPrincipal':{'AWS':'arn:aws:iam::aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa:root'},'NotAction':['s3:GetObject','s3:Put*'],'NotResource':'arn:aws:s3:::bucket/open/*'}}",
         "{'Statement':{'Effect':'Allow','Principal':{'AWS':['*']},'Action':'*','Resource':['arn:aws:s3:::bucket','arn:aws:s3:::bucket/*']}}",
+        "{'Statement':{'Effect':'Allow','Principal':'*','Action':'s3:HeadBucket','Resource':'arn:aws:s3:::bucket'}}",
+        "{'Version':'2012-10-17','Statement':{'Effect':'Allow','Principal':'*','Action':'s3:GetObject','Resource':'arn:aws:s3:::bucket/${aws:username}/${*}','Condition':{'NumericLessThan':{'s3:TlsVersion':1.3}}}}",
         "{'Statement':{'Effect':'Allow','Principal':{'CanonicalUser':'bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb'},'Action':'S3:getobject','Resource':'arn:aws:s3:::bucket*','Condition':{}}}"
       })
   void supported_policies_are_accepted(String text) {
@@ -85,6 +87,8 @@ class PolicyTest {
         "{'Statement':[],'Statement':[]}|duplicate field",
         "{'Version':'2020-01-01','Statement':[]}|version",
         "{'Version':1,'Statement':[]}|must be a string",
+        "{'Id':1,'Statement':[]}|must be a string",
+        "{'Statement':{'Effect':'Deny','NotPrincipal':'*'}}|Invalid principal",
         "{'Author':'me','Statement':[]}|Unknown field Author",
         "{'Statement':{'Effect':'Allow'}}|Missing required field",
         "{'Statement':{'Effect':'Maybe','Principal':'*','Action':'s3:*','Resource':'arn:aws:s3:::bucket/*'}}|Invalid"

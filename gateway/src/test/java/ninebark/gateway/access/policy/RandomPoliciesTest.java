@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  * failure prints its seed; {@code -Dninebark.seed=N} replays it first.
  */
 class RandomPoliciesTest {
-  private static final int POLICIES = 5_000;
+  private static final int POLICIES = Integer.getInteger("ninebark.seeds", 5_000);
   private static final int REQUESTS = 5;
   private static final long FIRST_SEED = Seeds.choose();
 
