@@ -131,6 +131,9 @@ public final class ClusterMapChange {
       if (newGroup.equals(oldGroup)) {
         continue;
       }
+      if (!oldGroup.scheme().equals(newGroup.scheme())) {
+        return Optional.of(oldGroup.id() + " changes its erasure code");
+      }
       if (!isAllowedChange(
           withoutRuntimeState(withFailedDisksReplaced(oldGroup, newGroup, after.failed())),
           withoutRuntimeState(newGroup))) {
@@ -191,9 +194,6 @@ public final class ClusterMapChange {
   }
 
   private static boolean isAllowedChange(PlacementGroup oldGroup, PlacementGroup newGroup) {
-    if (!oldGroup.scheme().equals(newGroup.scheme())) {
-      return false;
-    }
     if (oldGroup.equals(newGroup)
         || (oldGroup.moving().isPresent() && newGroup.equals(oldGroup.withoutMove()))) {
       return true;
