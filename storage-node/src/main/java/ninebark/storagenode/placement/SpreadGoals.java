@@ -200,6 +200,9 @@ public final class SpreadGoals {
   /**
    * Returns a goal that spreads over AZs only as far as is demanded, before it spreads over
    * machines. An AZ with a single machine would otherwise put its whole share on that machine.
+   *
+   * <p>A shard on every machine may in turn give a rack with many machines more than it may lose.
+   * So the demanded racks come before machines, except for those machines that are demanded too.
    */
   private static SpreadGoal machinesFirst(
       SpreadGoal azsFirst, Protection demand, Capacity capacity, Capacity.Room room) {
@@ -207,10 +210,18 @@ public final class SpreadGoals {
     int inAz = demand.azCount() == 0 ? scheme.n() : scheme.m() / demand.azCount();
     var none = SpreadGoal.none(scheme);
     var loose = none.with(Level.AZ, Limit.of(Math.min(inAz, demand.mostInAz())));
-    return tightened(
-        room.fits(loose) ? loose : none.with(Level.AZ, azsFirst.limit(Level.AZ)),
-        capacity.distinctLevels().reversed(),
-        room);
+    var ofAzs = room.fits(loose) ? loose : none.with(Level.AZ, azsFirst.limit(Level.AZ));
+    var levels = capacity.distinctLevels().reversed();
+    var goal = tightened(ofAzs, levels, room);
+    if (!levels.contains(Level.RACK) || goal.survivedCount(Level.RACK) >= demand.rackCount()) {
+      return goal;
+    }
+    int machineCount = Math.min(demand.machineCount(), goal.survivedCount(Level.MACHINE));
+    return Optional.of(ofAzs.with(Level.RACK, Limit.of(scheme.m() / demand.rackCount())))
+        .filter(room::fits)
+        .map(ofRacks -> tightened(ofRacks, levels, room))
+        .filter(other -> other.survivedCount(Level.MACHINE) >= machineCount)
+        .orElse(goal);
   }
 
   /** Gives each of these levels in turn the tightest limit with which the positions have room. */
