@@ -45,6 +45,16 @@ record GroupSpread(
           .thenComparingInt(GroupSpread::drives)
           .thenComparingInt(one -> -one.sharedPairs);
 
+  /**
+   * Sorts last the spread that is closer to its goal. A lower excess must not come first, because a
+   * goal may allow an excess where the disks cannot remove all of it. Moves that remove a part
+   * would then crowd a small AZ, so that the group survives fewer machines and still no AZ.
+   */
+  static final Comparator<GroupSpread> BY_PROGRESS =
+      Comparator.comparingInt(GroupSpread::azs)
+          .thenComparingInt(one -> -one.gap)
+          .thenComparing(BY_SURVIVAL);
+
   /** Returns the spread of a group. The shards of a moving position may be on either disk. */
   static GroupSpread of(ClusterMap map, PlacementGroup group) {
     var places = places(map, group.disks());

@@ -150,7 +150,7 @@ final class MovePlanner {
         .filter(shard -> !map.failed().contains(group.disks().get(shard)))
         .boxed()
         .flatMap(shard -> targets(group, shard, reachable(group.scheme())).stream())
-        .filter(target -> GroupSpread.BY_SURVIVAL.compare(target.spread, now) > 0)
+        .filter(target -> GroupSpread.BY_PROGRESS.compare(target.spread, now) > 0)
         .filter(
             target ->
                 target.spread.gap() < now.gap()
@@ -158,7 +158,7 @@ final class MovePlanner {
         .filter(target -> room.isEmpty() || room.get().fits(target.to.disk(), group.scheme()))
         .filter(this::mayFollow)
         .min(
-            Comparator.comparing(Target::spread, GroupSpread.BY_SURVIVAL.reversed())
+            Comparator.comparing(Target::spread, GroupSpread.BY_PROGRESS.reversed())
                 .thenComparing(target -> !isGain(disks.relief(target.from), disks.cost(target.to)))
                 .thenComparing(this::leavesAz)
                 .thenComparingDouble(target -> disks.cost(target.to) - disks.relief(target.from))
