@@ -113,13 +113,17 @@ public record FaultTolerance(
     int machines = goal.survivedCount(Level.MACHINE);
     int spare = goal.scheme().m() - goal.limit(Level.AZ).most();
     boolean isDriveMachine = topology.dividesSingleDrives();
+    // Beside an AZ, a machine of another AZ may fail with several shards. The goal has no limit for
+    // machines if each is an AZ of its own.
+    int inMachine = goal.limit(Level.MACHINE).most();
+    int spareMachines = inMachine < goal.scheme().n() ? Math.floorDiv(spare, inMachine) : spare;
     return new FaultTolerance(
         disks,
         nodes.surviving(machines),
         azs.surviving(goal.survivedCount(Level.AZ)),
         spare,
         isDriveMachine ? machines : drives,
-        Math.min(spareDrives, isDriveMachine ? Math.min(spare, machines - 1) : spare));
+        Math.min(spareDrives, isDriveMachine ? Math.min(spareMachines, machines - 1) : spare));
   }
 
   /** Returns the failures that both sets of groups tolerate. */
