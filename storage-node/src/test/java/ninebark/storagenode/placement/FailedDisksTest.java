@@ -26,6 +26,8 @@ import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.placement.Relocation.Result;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class FailedDisksTest {
   private static final Scheme SCHEME = Scheme.rs(6, 2);
@@ -158,7 +160,7 @@ class FailedDisksTest {
   @Tag("gate")
   void any_history_of_failures_returns_and_moves_keeps_the_fault_tolerance() {
     long firstSeed = Seeds.choose(77L);
-    for (int history = 0; history < 6; history++) {
+    for (int history = 0; history < Integer.getInteger("ninebark.histories", 6); history++) {
       long seed = firstSeed + history;
       var random = new Random(seed);
       var map = map(1 + random.nextInt(2), 3);
@@ -231,6 +233,96 @@ class FailedDisksTest {
 
   private static Result plan(Optional<ClusterMap> map) {
     return map.<Result>map(Result.Planned::new).orElseGet(() -> new Result.Refused("nothing"));
+  }
+
+  private static ClusterMap withFailed(ClusterMap map, String disks) {
+    return map.next(map.disks(), map.groups(), Set.of(), false, Set.copyOf(Layouts.ids(disks)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // further disks, failed, offline, percentage of an event, are awaited
+    "a12,         '',  a11 a12,     100, true",
+    "a12 a21,     a21, a11 a12,     100, true",
+    "a12 d11,     '',  a11 a12,     100, false",
+    "a12 d11,     d11, a11 a12,     100, true",
+    "a12 b12 c12, '',  a11 a12,     100, true",
+    "b12,         '',  a11 b11,     50,  false",
+    "b12,         '',  a11 b11,     49,  true"
+  })
+  void disks_are_awaited_if_they_are_all_that_is_left_of_a_needed_az_or_too_many(
+      String further, String failed, String offline, int percent, boolean areAwaited) {
+    var map = withFailed(Layouts.cluster(1, further, "a11 b11 c11"), failed);
+    var away = Set.copyOf(Layouts.ids(offline));
+
+    assertThat(FailedDisks.awaited(map, away, percent)).isEqualTo(areAwaited ? away : Set.of());
+  }
+
+  @Test
+  void an_az_is_lost_when_all_its_disks_have_failed() {
+    var map = withFailed(Layouts.cluster(1, "a12 b12", "a11 b11 c11"), "a11 a12 b11");
+
+    assertThat(FailedDisks.lostAzs(map)).containsExactly("a");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // in maintenance, offline, emptied, is needed
+    "a11,     a11,     '',  false",
+    "a11 b11, a11 b11, '',  false",
+    "a11,     a11 d11, '',  true",
+    "a11,     a11,     b11, true"
+  })
+  void a_disk_in_maintenance_is_needed_when_another_fault_uses_up_the_parity(
+      String inMaintenance, String offline, String emptied, boolean isNeeded) {
+    var sound = Layouts.cluster(2, "", "a11 b11 c11 d11");
+    var map = sound.withGroups(ShardVerification.unverified(sound.groups(), Layouts.ids(emptied)));
+
+    assertThat(
+            FailedDisks.isNeededNow(
+                map,
+                Layouts.id("a11"),
+                Set.copyOf(Layouts.ids(offline)),
+                Layouts.ids(inMaintenance)::contains))
+        .isEqualTo(isNeeded);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a12, a11, a11", "'', a11, ''", "a12, a11 b11, a11"})
+  void a_disk_is_replaceable_only_if_another_one_would_take_its_positions(
+      String further, String asked, String replaceable) {
+    var map = Layouts.cluster(1, further, "a11 b11 c11");
+
+    assertThat(FailedDisks.replaceable(map, Layouts.ids(asked), online(_ -> true)))
+        .containsExactlyElementsOf(Layouts.ids(replaceable));
+  }
+
+  /** Position 0 moves from a11 to a12, and position 1 has the handoff disk b12. */
+  @ParameterizedTest
+  @CsvSource({
+    // failed, disks afterwards, unverified position
+    "a11, a12 b11 c11 b12,     0",
+    "a12, a11 b11 c11 b12,     0",
+    "b12, a12 b11 c11 a11,     1",
+    "c11, a12 b11 c12 a11 b12, 2"
+  })
+  void a_position_is_unverified_if_any_disk_fails_that_may_hold_its_shards(
+      String failed, String remaining, int unverified) {
+    var stable = Layouts.cluster(1, "a12 b12 c12", "a11 b11 c11");
+    var moving =
+        stable
+            .groups()
+            .getFirst()
+            .withMove(0, Layouts.id("a12"))
+            .withHandoffDisks(Map.of(1, Layouts.id("b12")));
+    var map = withFailed(stable.withGroups(List.of(moving)), failed);
+
+    var after = FailedDisks.replaceFailed(map, online(_ -> true)).orElseThrow();
+
+    assertThat(ClusterMapChange.refusal(map, after)).isEmpty();
+    var group = after.groups().getFirst();
+    assertThat(group.allDisks()).containsExactlyElementsOf(Layouts.ids(remaining));
+    assertThat(group.missing().unverified()).containsOnlyKeys(unverified);
   }
 
   @Test

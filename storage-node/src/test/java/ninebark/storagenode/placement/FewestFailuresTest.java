@@ -41,6 +41,12 @@ class FewestFailuresTest {
   }
 
   @Test
+  void a_list_that_just_fits_is_complete() {
+    var sixChooseThree = new Holders(List.of("a", "b", "c", "d", "e", "f"), 2);
+    assertThat(FewestFailures.of(List.of(sixChooseThree)).complete()).isTrue();
+  }
+
+  @Test
   void the_result_equals_an_exhaustive_search() {
     long seed = Seeds.choose(11);
     for (int round = 0; round < 300; round++) {

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
@@ -17,8 +18,11 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.fixture.Seeds;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HandoffDisksTest {
   private static final Scheme SCHEME = Scheme.rs(6, 2);
@@ -138,6 +142,68 @@ class HandoffDisksTest {
     assertThat(HandoffDisks.assign(map, disk -> !disk.equals(offline), offline::equals)).isEmpty();
   }
 
+  /** Disk a11 is offline. The better choice has the higher id, which would lose a tie. */
+  @ParameterizedTest
+  @CsvSource({
+    "2, a11 b11 c11 d11, b11x b12, b12",
+    "2, a11 b11 c11 d11, b12 b21,  b21",
+    "2, a11 b11 c11 d11, b21 e11,  e11",
+    "2, a11 b11 b21 c11, b22,      b22",
+    "1, a11 b11 c11,     '',       ''"
+  })
+  void a_handoff_disk_shares_as_little_as_possible_and_never_holds_more_than_the_parity(
+      int parityCount, String group, String further, String chosen) {
+    var map = Layouts.cluster(parityCount, further, group);
+    Predicate<DiskId> offline = Layouts.id("a11")::equals;
+
+    var after = HandoffDisks.assign(map, offline.negate(), offline).orElse(map);
+
+    assertThat(after.groups().getFirst().handoffDisks().values())
+        .containsExactlyElementsOf(Layouts.ids(chosen));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // further disks, offline, full, accepts stripes
+    "'',  '',  '',  true",
+    "d11, a11, '',  true",
+    "'',  a11, '',  false",
+    "d11, '',  a11, false"
+  })
+  void stripes_are_accepted_if_the_disks_of_a_group_or_their_handoff_disks_can_take_them(
+      String further, String offline, String full, boolean accepts) {
+    var map = Layouts.cluster(1, further, "a11 b11 c11");
+    var unusable = Layouts.ids(offline + " " + full);
+
+    assertThat(
+            HandoffDisks.acceptStripes(
+                map,
+                StripeKind.of(Scheme.rs(2, 1)),
+                disk -> !unusable.contains(disk),
+                Layouts.ids(offline)::contains))
+        .isEqualTo(accepts);
+  }
+
+  /** The group lies on hard disks, except for the flash drives that are named. */
+  @ParameterizedTest
+  @CsvSource({"a11 e11, e11", "b11 d11, e11", "d11 e11, ''"})
+  void a_handoff_disk_has_the_class_of_the_offline_disk_and_never_a_class_without_data(
+      String flash, String chosen) {
+    var plain = Layouts.cluster(1, "d11 e11", "a11 b11 c11");
+    var disks = new ArrayList<>(plain.disks());
+    disks.replaceAll(
+        one ->
+            one.withDeviceClass(
+                Optional.of(Layouts.ids(flash).contains(one.disk()) ? "ssd" : "hdd")));
+    var map = plain.withDisks(disks);
+    Predicate<DiskId> offline = Layouts.id("a11")::equals;
+
+    var after = HandoffDisks.assign(map, offline.negate(), offline).orElse(map);
+
+    assertThat(after.groups().getFirst().handoffDisks().values())
+        .containsExactlyElementsOf(Layouts.ids(chosen));
+  }
+
   @Test
   void full_disks_get_no_handoff_disks() {
     var map = map(2, 2);
@@ -169,7 +235,7 @@ class HandoffDisksTest {
   @Test
   void any_history_of_offline_disks_ends_with_all_shards_on_their_own_disks() {
     long firstSeed = Seeds.choose(99L);
-    for (int history = 0; history < 30; history++) {
+    for (int history = 0; history < Integer.getInteger("ninebark.histories", 30); history++) {
       long seed = firstSeed + history;
       var random = new Random(seed);
       var map = map(1 + random.nextInt(3), 2 + random.nextInt(2));
