@@ -29,6 +29,7 @@ import ninebark.storagenode.fixture.Soak;
 import ninebark.storagenode.placement.Relocation.Result;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -354,6 +355,7 @@ class LostAzTest {
 
   @Test
   @Tag("gate")
+  @DisabledIfSystemProperty(named = "ninebark.size", matches = "small")
   void the_work_for_each_group_does_not_grow_with_the_cluster() {
     var work = new ArrayList<Long>();
     for (int nodesPerAz : List.of(Soak.choose(10, 25), Soak.choose(30, 100))) {
@@ -376,6 +378,7 @@ class LostAzTest {
 
   @Test
   @Tag("gate")
+  @DisabledIfSystemProperty(named = "ninebark.size", matches = "small")
   void among_thousands_of_drives_many_rebuild_a_failed_one_and_a_lost_az_is_repaired() {
     // At night, 7,200 drives in 300 nodes.
     int nodesPerAz = Soak.choose(30, 100);

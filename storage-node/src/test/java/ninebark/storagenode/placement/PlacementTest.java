@@ -115,7 +115,7 @@ class PlacementTest {
     long seed = Seeds.choose();
     System.out.println("groups_are_spread_as_widely_as_any_topology_allows seed " + seed);
     var random = new Random(seed);
-    for (int round = 0; round < 300; round++) {
+    for (int round = 0; round < Integer.getInteger("ninebark.seeds", 300); round++) {
       var topology = randomTopology(random);
       var scheme = Scheme.rs(1 + random.nextInt(8), random.nextInt(5));
       var result =

@@ -363,7 +363,7 @@ class RelocationTest {
   @Test
   void any_history_of_adding_draining_and_cancelling_keeps_the_fault_tolerance() {
     long firstSeed = Seeds.choose(4711L);
-    for (int history = 0; history < 15; history++) {
+    for (int history = 0; history < Integer.getInteger("ninebark.histories", 15); history++) {
       long seed = firstSeed + history;
       var random = new Random(seed);
       var map = map(3 + random.nextInt(2));
