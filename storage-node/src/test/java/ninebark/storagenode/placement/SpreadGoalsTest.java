@@ -265,11 +265,9 @@ class SpreadGoalsTest {
 
   @Test
   void a_small_second_az_gets_no_more_shards_than_the_goal_allows() {
-    var map = Layouts.cluster(2, "a71 a81", "a11 a21 a31 a41 a51 a61", "a31 a41 a51 a61 a71 a81");
-    var disks = new ArrayList<>(map.disks());
-    disks.replaceAll(disk -> disk.withWeight(100));
+    var map = Layouts.cluster(2, "a32 a42 a51 a52", "a11 a12 a21 a22 a31 a41");
 
-    var grown = grow(map.withDisks(disks), Layouts.disks("b11 b11x"), 0);
+    var grown = grow(map, Layouts.disks("b11 b12"), 0);
 
     assertThat(reached(grown).machineCount()).isEqualTo(2);
   }
