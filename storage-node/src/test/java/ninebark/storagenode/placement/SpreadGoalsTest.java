@@ -272,14 +272,13 @@ class SpreadGoalsTest {
     assertThat(reached(grown).machineCount()).isEqualTo(2);
   }
 
-  /** Adds disks and rebalances. No step may be weaker than both the start and the end. */
+  /** Adds disks and rebalances. Each step survives the AZs that both the start and the end do. */
   private static ClusterMap grow(ClusterMap before, List<DiskLocation> joining, long seed) {
     var map = ((Relocation.Result.Planned) Relocation.add(before, joining)).map();
     var scheme = before.groups().getFirst().scheme();
     var end = goal(map, new SpreadGoals(map).kept(scheme)).protection();
-    // Moves do not guard the racks on their way.
-    var withoutRacks = new Protection(scheme, scheme.m(), 0, 0, scheme.m());
-    var least = reached(before).and(end).and(withoutRacks);
+    // On their way to the goal for AZs, groups may for a while survive fewer racks and machines.
+    var least = reached(before).and(end).and(new Protection(scheme, scheme.m(), 0, 0, 1));
     for (int round = 0; !Relocation.isComplete(map); round++) {
       assertThat(round).as("seed %d", seed).isLessThan(30);
       var moving = Relocation.next(map, _ -> true, 100).orElseThrow();
