@@ -121,8 +121,8 @@ class StartDecisionTest {
         decide(
             SET,
             holding('a', SET, quorum(EPOCH, "acd")),
-            holding('b', other, itsQuorum),
-            holding('c', SET, quorum(EPOCH, "acd")));
+            holding('c', SET, quorum(EPOCH, "acd")),
+            holding('b', other, itsQuorum));
 
     assertThat(start.isReplicaCurrent()).isTrue();
     assertThat(start.mirrors()).isEmpty();
