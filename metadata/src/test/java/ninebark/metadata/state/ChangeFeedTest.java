@@ -25,6 +25,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
 import ninebark.metadata.Grant;
+import ninebark.metadata.LockSettings;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
@@ -33,6 +34,7 @@ import ninebark.metadata.Quota;
 import ninebark.metadata.ReplicationMark;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Requester;
+import ninebark.metadata.Retention;
 import ninebark.metadata.Tag;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
@@ -546,5 +548,73 @@ class ChangeFeedTest {
     assertThat(small.query(new Query.ListChanges(0, bucket, 0, 10)))
         .extracting(Change::sequence)
         .containsExactly(ChangeRows.MAX_CHANGES + 1L);
+  }
+
+  @Test
+  void each_change_has_the_kind_that_rules_of_notifications_select() {
+    var store = TestPartition.withBucket();
+    var bucket = TestPartition.BUCKET;
+    store.submit(new Command.SetVersioning(bucket, Versioning.ENABLED));
+    store.submit(new Command.SetLockSettings(bucket, new LockSettings(Optional.empty())));
+    store.submit(new Command.SetNotifications(bucket, "configuration", Set.of("one")));
+    var key = new ObjectKey("key");
+    var current = VersionSelector.CURRENT;
+    var none = Precondition.NONE;
+    store.putInParts("key", List.of(store.newStripe()));
+    store.annotate("key");
+    store.submit(new Command.DeleteAnnotation(bucket, key, current, "note", false, none));
+    store.submit(new Command.SetLegalHold(bucket, key, current, false));
+    var retention = new Retention(Retention.Mode.GOVERNANCE, store.now.plusSeconds(60));
+    store.submit(new Command.SetRetention(bucket, key, current, Optional.of(retention), false));
+    var seen = store.head("key");
+    var target =
+        new Command.LifecycleTarget.Current(
+            seen.version(), seen.lastModified(), seen.etag(), List.of());
+    long epoch = store.bucket(bucket).epoch();
+    var marker =
+        (Reply.Expire.MarkerAdded) store.submit(new Command.Expire(bucket, key, epoch, target));
+    var version = new VersionSelector.Exactly(seen.version());
+    store.submit(new Command.DeleteObject(bucket, key, version, none, true));
+    var expired = new Command.LifecycleTarget.ExpiredDeleteMarker(marker.version());
+    store.submit(new Command.Expire(bucket, key, epoch, expired));
+    var plain = ((Reply.PutObject.Stored) store.submit(store.putting(bucket, "key"))).version();
+    store.submit(
+        new Command.DeleteObject(
+            bucket, key, new VersionSelector.Exactly(plain.orElseThrow()), none, false));
+
+    var changes = store.query(new Query.ListChanges(0, bucket, 0, 99));
+    assertThat(changes)
+        .map(Change::kind)
+        .containsExactly(
+            Kind.COMPLETE_UPLOAD,
+            Kind.PUT_ANNOTATION,
+            Kind.DELETE_ANNOTATION,
+            Kind.PUT_LEGAL_HOLD,
+            Kind.PUT_RETENTION,
+            Kind.EXPIRE_BY_DELETE_MARKER,
+            Kind.DELETE,
+            Kind.EXPIRE,
+            Kind.PUT,
+            Kind.DELETE);
+    assertThat(changes)
+        .filteredOn(change -> change.kind() == Kind.DELETE)
+        .as("another site bypasses a retention only if the client has done so")
+        .map(Change::detail)
+        .containsExactly(
+            Optional.of(new Change.Detail.Retained(Optional.empty(), true)), Optional.empty());
+  }
+
+  @Test
+  void a_watching_client_does_not_let_changes_go_that_a_consumer_has_not_received() {
+    var bucket = bucket(Versioning.OFF);
+    consumers(bucket, "slow");
+    List.of("a", "b", "c").forEach(key -> index.submit(put(bucket, key, 1)));
+    now.addAndGet(Duration.ofDays(2).toMillis());
+    index.submit(new Command.WatchChanges(bucket));
+
+    index.submit(new Command.SaveReceived(0, bucket, Map.of("slow", 1L)));
+
+    assertThat(changes(bucket, 0)).extracting(Change::sequence).containsExactly(2L, 3L);
+    assertThat(feed().orElseThrow().watched()).isPresent();
   }
 }

@@ -2,26 +2,34 @@ package ninebark.metadata.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
+import ninebark.metadata.ChangedBuckets;
 import ninebark.metadata.ClosedGroups;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.ETag;
+import ninebark.metadata.FailedCommands;
+import ninebark.metadata.KeyPosition;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
+import ninebark.metadata.Quota;
 import ninebark.metadata.Reply;
 import ninebark.metadata.SettingsEpochs;
 import ninebark.metadata.UploadId;
@@ -30,8 +38,10 @@ import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.rows.EntryFormat.Entry;
 import ninebark.metadata.rows.EntryFormat.Envelope;
 import ninebark.metadata.rows.Family;
+import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.state.IndexStateMachine.Outcome;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.ClusterMapDelta;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
@@ -448,5 +458,176 @@ class IndexStateMachineTest {
 
   private List<String> names(Query.ListBuckets list) {
     return query(list).stream().map(bucket -> bucket.name().value()).toList();
+  }
+
+  @Test
+  void a_submitter_keeps_its_replies_for_an_hour_and_until_it_acknowledges_them() {
+    var create = new Command.CreateBucket(new BucketName("bucket"), OWNER, "x");
+    var idle = new Command.RaiseGcWatermark(0);
+    var first = new Envelope(SUBMITTER, 1, 0, now);
+    var replies = ((Outcome.Evaluated) evaluate(first, create)).replies();
+    evaluate(new Envelope(SUBMITTER, 2, 0, now), idle);
+    evaluate(new Envelope(new UUID(3, 4), 1, 0, now + 3_600_000), idle);
+    assertThat(((Outcome.Evaluated) evaluate(first, create)).replies()).isEqualTo(replies);
+
+    // A batch cannot acknowledge its own replies.
+    var third = new Envelope(SUBMITTER, 3, 9, now);
+    evaluate(third, idle);
+    assertThat(evaluate(third, idle)).isInstanceOf(Outcome.Evaluated.class);
+    assertThat(evaluate(new Envelope(SUBMITTER, 2, 0, now), idle))
+        .isEqualTo(new Outcome.RepliesExpired());
+  }
+
+  @Test
+  void a_failure_is_named_by_its_inner_command_and_replicas_can_compare_which_commands_failed() {
+    var bucket = bucket("bucket");
+    var object = put(bucket, new Content.Parts(new KeyPosition(bucket, KEY), 1, 1));
+    var failing = new Command.Requested(Optional.empty(), Optional.empty(), object);
+    var idle = new Command.RaiseGcWatermark(0);
+    var states = new HashSet<FailedCommands>();
+    for (var submitter : List.of(new UUID(3, 1), new UUID(3, 2))) {
+      for (long batch = 1; batch <= 2; batch++) {
+        for (var commands :
+            List.<List<Command<?>>>of(List.of(failing, idle), List.of(idle, failing))) {
+          var entry = new Entry(new Envelope(submitter, batch, 0, now), commands);
+          var outcome = (Outcome.Evaluated) IndexStateMachine.evaluate(entry, rows);
+          assertThat(outcome.failures())
+              .map(IndexStateMachine.Failure::step)
+              .containsExactly("PutObject");
+          states.add(
+              new QueryEvaluator(outcome.changes()).evaluate(new Query.ReadFailedCommands()));
+        }
+      }
+    }
+    assertThat(states).hasSize(8);
+  }
+
+  @Test
+  void the_hash_of_the_state_notices_each_difference_but_that_of_the_position_in_the_log() {
+    var hashes = new HashSet<>(Set.of(StateHash.of(rows)));
+    for (var family : List.of(Family.OBJECTS, Family.VERSIONS)) {
+      for (var row : List.of("a:bc", "ab:c", "a:bd", "b:bc")) {
+        var draft = new Draft(rows);
+        var parts = row.split(":", -1);
+        draft.put(
+            family,
+            parts[0].getBytes(StandardCharsets.UTF_8),
+            parts[1].getBytes(StandardCharsets.UTF_8));
+        assertThat(hashes.add(StateHash.of(draft))).isTrue();
+      }
+    }
+    for (var family : List.of(Family.SYSTEM, Family.OBJECTS)) {
+      for (var key : List.of(RowKeys.APPLIED, RowKeys.HISTORY, RowKeys.DIGEST)) {
+        var draft = new Draft(rows);
+        draft.put(family, key, new byte[1]);
+        assertThat(hashes.add(StateHash.of(draft))).isEqualTo(family != Family.SYSTEM);
+      }
+    }
+  }
+
+  @Test
+  void garbage_with_a_future_date_is_due_a_grace_time_after_the_clock_was_corrected() {
+    var bucket = bucket("bucket");
+    submit(put(bucket, stripes(1)));
+    long correct = now;
+    now += Duration.ofDays(1_000).toMillis();
+    submit(put(bucket, stripes(1)));
+    assertThat(query(new Query.ListGarbage(correct + 1, 9))).isEmpty();
+    now = correct + 10;
+    submit(put(bucket, stripes(1)));
+
+    assertThat(query(new Query.ListGarbage(now, 9))).isEmpty();
+    var due = query(new Query.ListGarbage(now + 1, 9));
+    assertThat(due).map(garbage -> garbage.id().sinceMillis()).containsExactly(now);
+    var after = Optional.of(due.getFirst().id());
+    assertThat(query(new Query.ListGarbage(after, Long.MAX_VALUE, 9))).hasSize(1);
+    submit(new Command.RemoveGarbage(List.of(due.getFirst().id())));
+    assertThat(query(new Query.ListGarbage(now, 9))).isEmpty();
+    assertThat(query(new Query.ListGarbage(now + 1, 9))).hasSize(1);
+  }
+
+  @Test
+  void a_lease_that_was_taken_while_the_clock_was_ahead_does_not_stop_the_workers_for_years() {
+    var one = new UUID(8, 1);
+    var other = new Command.AcquireLease(new UUID(9, 2), 100);
+    submit(new Command.AcquireLease(one, 3_600_000));
+    assertThat(submit(other)).isEqualTo(new Reply.AcquireLease.HeldByAnother(one));
+    long correct = now;
+    now += Duration.ofDays(1_000).toMillis();
+    submit(new Command.AcquireLease(one, 100));
+
+    now = correct;
+
+    assertThat(submit(other)).isEqualTo(new Reply.AcquireLease.Acquired());
+  }
+
+  @Test
+  void completed_uploads_are_forgotten_in_steps_up_to_and_including_a_moment() {
+    var bucket = bucket("bucket");
+    for (int number = 0; number < 3; number++) {
+      var upload = upload(bucket, number);
+      part(bucket, upload, 1, PART);
+      complete(bucket, upload, 1);
+    }
+
+    assertThat(submit(new Command.ForgetCompletedUploads(now, 2)).isFinished()).isFalse();
+    assertThat(submit(new Command.ForgetCompletedUploads(Long.MAX_VALUE, 2)).isFinished()).isTrue();
+    assertThat(rows.size(Family.COMPLETED)).isZero();
+  }
+
+  @Test
+  void a_whole_map_replaces_only_its_predecessor_and_ends_the_changes_that_were_begun() {
+    var first = new ClusterMap(new UUID(1, 1), 1, List.of(), List.of());
+    var second = first.withGroups(List.of());
+    submit(new Command.PublishClusterMap(first));
+    var delta = ClusterMapDelta.between(Optional.of(first), second);
+    submit(new Command.ChangeClusterMap(new UUID(1, 1), 0, false, delta));
+
+    assertThat(submit(new Command.PublishClusterMap(first)))
+        .isEqualTo(new Reply.PublishClusterMap.StaleEpoch(1));
+    assertThat(submit(new Command.PublishClusterMap(second)))
+        .isEqualTo(new Reply.PublishClusterMap.Published());
+    assertThat(submit(new Command.ChangeClusterMap(new UUID(1, 2), 0, true, delta)))
+        .isEqualTo(new Reply.PublishClusterMap.StaleEpoch(2));
+    assertThat(rows.all(Family.SYSTEM, RowKeys.MAP_PARTS)).isEmpty();
+  }
+
+  @Test
+  void the_last_changes_of_the_map_stay_readable_while_older_ones_are_merged_into_it() {
+    var map = new ClusterMap(new UUID(1, 1), 1, List.of(), List.of());
+    submit(new Command.PublishClusterMap(map));
+    for (int count = 1; count <= 600; count++) {
+      var next = map.withGroups(List.of());
+      var delta = ClusterMapDelta.between(Optional.of(map), next);
+      assertThat(submit(new Command.ChangeClusterMap(new UUID(1, count), 0, true, delta)))
+          .isEqualTo(new Reply.PublishClusterMap.Published());
+      map = next;
+      if (count % 64 == 0) {
+        assertThat(query(new Query.ReadClusterMap())).contains(map);
+        assertThat(query(new Query.ListClusterMapChanges(map.epoch() - 64)).orElseThrow())
+            .hasSize(64);
+        assertThat(query(new Query.ListClusterMapChanges(map.epoch() - 65))).isEmpty();
+      }
+    }
+    assertThat(rows.all(Family.SYSTEM, RowKeys.MAP_CHANGES)).hasSizeLessThan(200);
+  }
+
+  @Test
+  void a_worker_learns_which_buckets_have_changed_unless_it_has_missed_too_many() {
+    var subject = ChangedBuckets.Subject.SETTINGS;
+    var one = bucket("one");
+    var two = bucket("two");
+    var position = query(new Query.ListChangedBuckets(subject, Optional.empty())).position();
+    var changed = new Query.ListChangedBuckets(subject, position);
+    submit(put(one, stripes(1)));
+    assertThat(query(changed).buckets()).contains(List.of());
+
+    submit(new Command.SetQuota(two, Quota.NONE));
+    for (int count = 2; count < 2_000; count++) {
+      submit(new Command.SetQuota(one, Quota.NONE));
+    }
+    assertThat(query(changed).buckets()).contains(List.of(two, one));
+    submit(new Command.SetQuota(one, Quota.NONE));
+    assertThat(query(changed).buckets()).isEmpty();
   }
 }
