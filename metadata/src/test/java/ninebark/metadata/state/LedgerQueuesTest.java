@@ -1,6 +1,5 @@
 package ninebark.metadata.state;
 
-
 import static ninebark.metadata.state.TestPartition.BUCKET;
 import static ninebark.metadata.state.TestPartition.key;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +14,7 @@ import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reply;
+import ninebark.metadata.Tag;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
@@ -72,10 +72,7 @@ class LedgerQueuesTest {
 
     root.submit(
         new Command.SetTags(
-            BUCKET,
-            key("tagged"),
-            VersionSelector.CURRENT,
-            List.of(new ninebark.metadata.Tag("a", "b"))));
+            BUCKET, key("tagged"), VersionSelector.CURRENT, List.of(new Tag("a", "b"))));
     root.copy("copied", "copied");
     root.put("replaced");
     root.annotate("annotated");

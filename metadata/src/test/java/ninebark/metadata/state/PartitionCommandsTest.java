@@ -477,4 +477,52 @@ class PartitionCommandsTest {
         .isEqualTo(new Reply.Done());
     assertThat(owner.delete("a")).isInstanceOf(Reply.DeleteObject.Deleted.class);
   }
+
+  @Test
+  void each_kind_of_row_is_counted_once_through_repeated_splits_at_the_same_key()
+      throws IOException {
+    root.submit(new Command.SetVersioning(BUCKET, Versioning.ENABLED));
+    var use = new Query.MeasureUse(BUCKET);
+    for (int round = 0; round < 2; round++) {
+      List.of("z", "z").forEach(root::put);
+      root.annotate("z");
+      root.delete("y");
+      root.upload("z", List.of(root.newStripe()));
+      var before = root.query(use);
+
+      var next = root.splitAndTrim("m");
+      assertThat(root.query(use)).isEqualTo(new Query.Count(0, 0));
+      assertThat(next.query(use)).isEqualTo(before);
+      next.put("z");
+      var recovered = root.recoveredWith(next);
+      root.absorb(next);
+
+      for (var whole : List.of(root, recovered)) {
+        assertThat(whole.query(use))
+            .isEqualTo(whole.query(new Query.MeasureAccount(OWNER)).use())
+            .isEqualTo(BucketUse.contribution(whole.rows, BUCKET).total())
+            .isEqualTo(before.plus(new Query.Count(1, LENGTH)));
+      }
+      assertThat(recovered.newPartition().bounds())
+          .as("no split is left to begin")
+          .isEqualTo(PartitionBounds.ALL);
+    }
+  }
+
+  @Test
+  void a_recovery_finds_a_renamed_object_after_its_old_partition_was_merged() throws IOException {
+    var next = root.splitAndTrim("m");
+    var stripe = next.put("z");
+    var upload = next.newUploadId();
+    beginRename(next, "z", upload);
+    next.submit(new Command.EndTransfer(BUCKET, key("z"), upload, true));
+    root.absorb(next);
+
+    RenamedObjects.restore(root.rows, root.rows::write, root.rows.copy(), 0);
+
+    assertThat(root.collectGarbage()).isEmpty();
+    assertThat(root.query(new Query.ReadObject(BUCKET, key("z"))).hit())
+        .map(Query.StoredObject::content)
+        .contains(new Content.Striped(List.of(stripe)));
+  }
 }

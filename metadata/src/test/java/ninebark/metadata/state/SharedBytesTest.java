@@ -1,6 +1,5 @@
 package ninebark.metadata.state;
 
-
 import static ninebark.metadata.state.TestPartition.BUCKET;
 import static ninebark.metadata.state.TestPartition.LENGTH;
 import static ninebark.metadata.state.TestPartition.key;
@@ -279,5 +278,18 @@ class SharedBytesTest {
       assertThat(root.query(all)).isEqualTo(waiting);
     }
     assertThat(root.query(new Query.FindKnownStripes(shared))).isEqualTo(shared);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Form.class)
+  void a_page_of_garbage_is_no_longer_than_was_asked(Form form) {
+    for (var key : KEYS) {
+      form.store(root, key);
+      root.delete(key);
+    }
+
+    for (int limit = 1; limit <= 3; limit++) {
+      assertThat(root.query(new Query.ListGarbage(Long.MAX_VALUE, limit))).hasSize(limit);
+    }
   }
 }
