@@ -1,6 +1,5 @@
 package ninebark.metadata.state;
 
-
 import static ninebark.metadata.state.TestPartition.BUCKET;
 import static ninebark.metadata.state.TestPartition.key;
 import static org.assertj.core.api.Assertions.assertThat;

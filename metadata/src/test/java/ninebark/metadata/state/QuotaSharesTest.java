@@ -1,6 +1,5 @@
 package ninebark.metadata.state;
 
-
 import static ninebark.metadata.state.TestPartition.BUCKET;
 import static ninebark.metadata.state.TestPartition.LENGTH;
 import static ninebark.metadata.state.TestPartition.OWNER;
