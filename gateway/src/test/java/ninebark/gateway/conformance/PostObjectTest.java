@@ -749,4 +749,21 @@ class PostObjectTest {
       assertThat(response.outcome()).isEqualTo("400 InvalidPolicyDocument");
     }
   }
+
+  @Test
+  void the_name_of_the_file_counts_towards_the_limit_of_the_fields_each_time_it_is_inserted() {
+    var form = form().allowed("key", "inflated").signed(BUCKET);
+    form = form.field("x-ignore-a", "${filename}".repeat(1000)).file("n".repeat(4000), "x");
+
+    assertThat(post(form).outcome()).isEqualTo("400 MaxPostPreDataLengthExceeded");
+    assertAbsent("inflated");
+  }
+
+  @Test
+  void a_form_extracts_no_archive_because_its_policy_would_not_cover_the_files() {
+    var form = form().allowed("key", "archive").allowed("x-amz-meta-snowball-auto-extract", "true");
+
+    assertThat(post(form.signed(BUCKET).file("empty.tar", new byte[1024])).outcome())
+        .isEqualTo("501 NotImplemented");
+  }
 }

@@ -3,6 +3,7 @@ package ninebark.gateway.protocol.form;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -89,10 +90,7 @@ public final class PostForm {
               .orElseThrow(S3Error.INCORRECT_NUMBER_OF_FILES_IN_POST_REQUEST::exception);
       var name = Texts.lowerCase(part.name());
       if (name.equals(FILE)) {
-        var fileName = withoutPath(part.fileName().orElse(""));
-        fields.replaceAll(
-            (field, value) ->
-                AUTHENTICATION.contains(field) ? value : value.replace(FILE_NAME, fileName));
+        insertFileName(fields, withoutPath(part.fileName().orElse("")), remaining);
         return new PostForm(reader, fields);
       }
       if (name.isEmpty()) {
@@ -111,6 +109,27 @@ public final class PostForm {
                       S3Error.MALFORMED_POST_REQUEST.because("A field of the form is not UTF-8."));
       if (fields.put(name, text) != null) {
         throw S3Error.invalidArgument("The form contains this field more than once.", name, text);
+      }
+    }
+  }
+
+  /**
+   * Replaces the variable in all fields. The limit holds for the result too, because a small form
+   * could otherwise occupy megabytes for as long as its client keeps it open.
+   *
+   * @param remaining the number of bytes by which the fields may grow
+   */
+  private static void insertFileName(Map<String, String> fields, String fileName, int remaining) {
+    int growth = fileName.getBytes(StandardCharsets.UTF_8).length - FILE_NAME.length();
+    for (var field : fields.entrySet()) {
+      if (!AUTHENTICATION.contains(field.getKey())) {
+        var value = field.getValue();
+        int count = (value.length() - value.replace(FILE_NAME, "").length()) / FILE_NAME.length();
+        remaining -= count * growth;
+        if (remaining < 0) {
+          throw tooLarge();
+        }
+        field.setValue(value.replace(FILE_NAME, fileName));
       }
     }
   }

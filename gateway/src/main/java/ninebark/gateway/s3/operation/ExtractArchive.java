@@ -65,7 +65,7 @@ record ExtractArchive(Backend backend) implements Operation {
   /** Memory for these files, a small archive, and for decompression. */
   private static final int MEMORY_BYTES = 8 << 20;
 
-  /** Returns the handler of all uploads, which extracts those that ask for it with a header. */
+  /** Returns the handler of PUT requests, which extracts those that ask for it with a header. */
   static Operation orPutObject(Backend backend) {
     return request ->
         isTrue(request.headers(), ObjectMetadata.EXTRACT)

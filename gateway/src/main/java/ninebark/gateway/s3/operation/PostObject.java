@@ -19,7 +19,8 @@ import ninebark.gateway.s3.parameter.ObjectUrl;
 record PostObject(Backend backend) implements Operation {
   @Override
   public S3Response handle(S3Request request) throws IOException {
-    var stored = ExtractArchive.orPutObject(backend).handle(request);
+    // No archive is extracted, because the form's policy covers only one key, type and size.
+    var stored = new PutObject(backend).handle(request);
     var etag = stored.headers().first("etag").orElse("");
     var redirect =
         request
