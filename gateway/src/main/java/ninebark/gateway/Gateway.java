@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import ninebark.gateway.access.Accounts;
 import ninebark.gateway.access.federation.CodeLogin;
@@ -75,6 +76,7 @@ public final class Gateway implements Worker.Owner {
    * @param cipher encrypts the bodies that the index stores
    * @param lifecycleDay length of a day in lifecycle rules
    * @param targetTest tests a bucket of another store before objects are replicated to it
+   * @param isDeclared returns true for the names of buckets that the configuration declares
    */
   public record Store(
       Accounts accounts,
@@ -85,6 +87,7 @@ public final class Gateway implements Worker.Owner {
       StorageClasses classes,
       DayLength lifecycleDay,
       ReplicationTargets.Test targetTest,
+      Predicate<String> isDeclared,
       RandomGenerator random,
       StoreClock clock) {}
 

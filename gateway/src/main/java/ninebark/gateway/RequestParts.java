@@ -177,6 +177,7 @@ final class RequestParts {
             .description("Bodies refused because the stored bytes differ from the received ones")
             .register(observers.meters()),
         config.limits(),
+        store.isDeclared(),
         config.baseDomains(),
         config.legacyBucketDefaults(),
         config.minioCompatibility());

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
 import ninebark.gateway.access.identities.BuiltInPolicies;
 import ninebark.gateway.access.identities.IamResource;
 import ninebark.gateway.access.identities.Identities;
@@ -125,6 +126,77 @@ class DeclarationsTest {
               new Command.CreateBucket(new BucketName("site"), TestStore.OTHER, "us-east-1"));
       assertThatThrownBy(() -> apply(store, identities, declaration("app", "first-secret", "own")))
           .hasMessageContaining("another account");
+    }
+  }
+
+  @Test
+  void another_account_cannot_take_the_name_of_a_declared_bucket_that_was_deleted()
+      throws Exception {
+    var declared = declaration("app", "first-secret", "own");
+    try (var store = TestStore.start()) {
+      store.declaredBuckets.add("site");
+      apply(store, store.identities(), declared);
+      assertThat(SignedHttp.root(store).delete("/site").status()).isEqualTo(204);
+
+      assertThat(SignedHttp.other(store).put("/site", "").outcome())
+          .isEqualTo("409 BucketAlreadyExists");
+
+      assertThat(SignedHttp.root(store).put("/site", "").status()).isEqualTo(200);
+      apply(store, store.identities(), declared);
+    }
+  }
+
+  @Test
+  void an_account_that_has_taken_the_key_of_a_declared_user_does_not_prevent_a_start()
+      throws Exception {
+    try (var store = TestStore.start()) {
+      var secrets = new SecretBox(RootKeys.of(new byte[RootKeys.KEY_BYTES]));
+      var _ =
+          store
+              .identities()
+              .change(
+                  TestStore.OTHER,
+                  draft -> {
+                    var user = new IamResource.User();
+                    user.keys.add(
+                        IamResource.UserKey.of(
+                            "app",
+                            "own-secret",
+                            true,
+                            Instant.now(),
+                            IamResource.KeyLimits.NONE,
+                            secrets));
+                    draft.addWithDerivedId(user, "squatter", Instant.now());
+                    return user;
+                  });
+
+      apply(store, store.identities(), declaration("app", "first-secret", "own"));
+
+      assertThat(SignedHttp.root(store).head("/site").status()).isEqualTo(200);
+      assertThat(SignedHttp.as(store, "app", "first-secret").get("/").code())
+          .isEqualTo("SignatureDoesNotMatch");
+      assertThat(SignedHttp.as(store, "app", "own-secret").get("/site?location").status())
+          .isEqualTo(403);
+    }
+  }
+
+  @Test
+  void a_client_that_has_used_up_the_buckets_of_the_account_does_not_prevent_a_start()
+      throws Exception {
+    try (var store = TestStore.start()) {
+      var _ =
+          store.index.submitAll(
+              IntStream.range(0, 10_000)
+                  .mapToObj(
+                      n ->
+                          new Command.CreateBucket(
+                              new BucketName("bucket-" + n), TestStore.ROOT, "us-east-1"))
+                  .toList());
+
+      new DeclaredBuckets(store.index, TestStore.ROOT, "us-east-1", false, false, _ -> true)
+          .apply(declaration("app", "first-secret", "own"));
+
+      assertThat(store.index.findBucket("site")).isEmpty();
     }
   }
 

@@ -17,6 +17,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import javax.net.SocketFactory;
 import javax.net.ssl.SSLSocket;
@@ -92,6 +94,9 @@ public final class TestStore implements AutoCloseable {
   public final MemoryStripes stripes = new MemoryStripes(1 << 20);
   final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   final Gateway gateway;
+
+  /** The names of the buckets that the gateways take as declared in their configuration. */
+  public final Set<String> declaredBuckets = ConcurrentHashMap.newKeySet();
 
   /** The time by which the clock of the gateways is ahead. That of the index is not. */
   public volatile Duration clockOffset = Duration.ZERO;
@@ -202,6 +207,7 @@ public final class TestStore implements AutoCloseable {
             classes(),
             DayLength.ONE_DAY,
             (bucket, target) -> {},
+            declaredBuckets::contains,
             new SecureRandom(),
             StoreClock.of(clock)),
         new Gateway.Observers(

@@ -56,6 +56,7 @@ final class S3Service {
                 core.classes(),
                 config.lifecycle().day(),
                 Replication::test,
+                config.declare().buckets()::containsKey,
                 inputs.random(),
                 clock),
             new Gateway.Observers(

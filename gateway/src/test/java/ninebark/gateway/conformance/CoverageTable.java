@@ -86,6 +86,7 @@ final class CoverageTable {
                 new ReplicationProgress(Instant.EPOCH, List::of)),
             unused(Counter.class),
             Limits.DEFAULT,
+            _ -> false,
             List.of(),
             false,
             MinioCompatibility.DEFAULT);

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import ninebark.gateway.access.AccountSettings;
 import ninebark.gateway.access.Accounts;
@@ -40,6 +41,7 @@ import ninebark.storagenode.Stripes;
  * @param watches clients that watch buckets
  * @param replicationTargets to which buckets may be copied
  * @param corruptedBodies counts bodies whose stored bytes differ from the received ones
+ * @param isDeclared returns true for the names of buckets that the configuration declares
  * @param baseDomains host names whose subdomains are bucket names
  * @param legacyBucketDefaults true if new buckets have ACLs enabled and no public access block
  */
@@ -63,6 +65,7 @@ public record Backend(
     ReplicationTargets replicationTargets,
     Counter corruptedBodies,
     Limits limits,
+    Predicate<String> isDeclared,
     List<String> baseDomains,
     boolean legacyBucketDefaults,
     MinioCompatibility minioCompatibility) {
@@ -97,6 +100,7 @@ public record Backend(
         replicationTargets,
         corruptedBodies,
         limits,
+        isDeclared,
         baseDomains,
         legacyBucketDefaults,
         minioCompatibility);

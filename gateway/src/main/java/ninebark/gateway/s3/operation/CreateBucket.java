@@ -88,6 +88,11 @@ record CreateBucket(Backend backend) implements Operation {
             : new CreateBucketConfiguration(
                 Optional.empty(), region(Optional.empty()), Optional.empty());
     authorize(request, configuration);
+    // The applications of the root account rely on these names, and so does the next start.
+    if (backend.isDeclared().test(name)
+        && !request.principal().account().equals(backend.accounts().owner().id())) {
+      throw S3Error.BUCKET_ALREADY_EXISTS.with("BucketName", name);
+    }
     var documents = documents(request);
     configuration.tags().ifPresent(tags -> documents.put(TagSet.KIND.name(), tags.text()));
     var command =

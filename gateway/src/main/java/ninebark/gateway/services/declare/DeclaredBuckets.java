@@ -46,23 +46,27 @@ public record DeclaredBuckets(
   /** Creates the missing buckets, and gives all their declared settings. */
   public void apply(DeclareConfig declared) throws IOException {
     for (var entry : declared.buckets().entrySet()) {
-      var found = index.findBucket(entry.getKey());
-      configure(
-          found.isPresent()
-              ? found.get()
-              : create(new BucketName(entry.getKey()), entry.getValue()),
-          entry.getValue());
+      var bucket = index.findBucket(entry.getKey());
+      if (bucket.isEmpty()) {
+        bucket = create(new BucketName(entry.getKey()), entry.getValue());
+      }
+      if (bucket.isPresent()) {
+        configure(bucket.get(), entry.getValue());
+      }
     }
   }
 
   /** Creates a bucket with the default settings. An existing bucket stays as it is. */
   public void createIfMissing(BucketName name) throws IOException {
-    if (index.findBucket(name.value()).isEmpty()) {
-      var _ = create(name, DeclareConfig.BucketConfig.DEFAULT);
+    if (index.findBucket(name.value()).isEmpty()
+        && create(name, DeclareConfig.BucketConfig.DEFAULT).isEmpty()) {
+      throw refusal(name, "the account has too many buckets");
     }
   }
 
-  private Bucket create(BucketName name, DeclareConfig.BucketConfig declared) throws IOException {
+  /** Only warns at the limit of buckets, because a client must not be able to prevent a start. */
+  private Optional<Bucket> create(BucketName name, DeclareConfig.BucketConfig declared)
+      throws IOException {
     var documents = new HashMap<DocumentName, String>();
     if (!legacyDefaults) {
       documents.put(ObjectOwnership.KIND.name(), ObjectOwnership.BUCKET_OWNER_ENFORCED.text());
@@ -77,11 +81,16 @@ public record DeclaredBuckets(
             name, owner, region, declared.objectLock(), Map.copyOf(documents)))) {
       case Reply.CreateBucket.Created(var bucket) -> {
         LOG.info("bucket {}: created as declared", name.value());
-        yield bucket;
+        yield Optional.of(bucket);
       }
-      case Reply.CreateBucket.AlreadyExists(var bucket) -> bucket;
-      case Reply.CreateBucket.TooManyBuckets(var limit) ->
-          throw refusal(name, "the limit of " + limit + " buckets is reached");
+      case Reply.CreateBucket.AlreadyExists(var bucket) -> Optional.of(bucket);
+      case Reply.CreateBucket.TooManyBuckets(var limit) -> {
+        LOG.warn(
+            "declare.buckets.{}: not created, because the limit of {} buckets is reached",
+            name.value(),
+            limit);
+        yield Optional.empty();
+      }
     };
   }
 
@@ -177,11 +186,17 @@ public record DeclaredBuckets(
 
   private void change(Bucket bucket, String setting, Command<Reply.ChangeBucket> command)
       throws IOException {
-    if (!(index.submit(command) instanceof Reply.ChangeBucket.Changed)) {
-      throw refusal(
-          bucket.name(), setting + " cannot be changed; the bucket may be in migration or deleted");
+    if (index.submit(command) instanceof Reply.ChangeBucket.Changed) {
+      LOG.info("bucket {}: {} changed as declared", bucket.name().value(), setting);
+    } else if (bucket.hasOrigin()) {
+      throw refusal(bucket.name(), setting + " cannot be changed while the bucket is in migration");
+    } else {
+      // The S3 port is open already, and a client must not be able to prevent the start.
+      LOG.warn(
+          "declare.buckets.{}: {} is not applied, because a client has just changed or deleted the bucket",
+          bucket.name(),
+          setting);
     }
-    LOG.info("bucket {}: {} changed as declared", bucket.name().value(), setting);
   }
 
   private static IOException refusal(BucketName name, String reason) {

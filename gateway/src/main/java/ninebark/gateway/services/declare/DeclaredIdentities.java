@@ -77,31 +77,41 @@ public record DeclaredIdentities(Identities identities, SecretBox secrets, Insta
     var key = key(draft, found, name, declared.secretKey().orElseThrow());
     var policies = new TreeSet<String>();
     declared.policies().forEach(policy -> policies.add(arn(draft, name, policy)));
-    if (found.keys.contains(key) && found.attachedPolicies.equals(policies)) {
+    if (key.map(found.keys::contains).orElse(true) && found.attachedPolicies.equals(policies)) {
       return false;
     }
     var user = (User) draft.edit(Kind.USER, name);
     user.attachedPolicies = policies;
     user.keys.removeIf(old -> old.id().equals(name));
-    user.keys.addFirst(key);
+    key.ifPresent(user.keys::addFirst);
     return true;
   }
 
-  /** Returns the access key with the declared secret. A disabled user stays disabled. */
-  private UserKey key(IdentityDraft draft, User user, String id, String secret) {
+  /**
+   * Returns the access key with the declared secret. A disabled user stays disabled.
+   *
+   * @return empty if another user has its id. Any account can add a key with an id of its choice,
+   *     and must not be able to prevent the next start.
+   */
+  private Optional<UserKey> key(IdentityDraft draft, User user, String id, String secret) {
     if (user.accessKey(id).isPresent()) {
       var key = user.accessKey(id).orElseThrow();
       var purpose = SecretBox.Purpose.ACCESS_KEY;
-      return secrets.open(purpose, key.sealedSecret()).equals(Optional.of(secret))
-          ? key
-          : key.withSecret(secrets.seal(purpose, secret));
+      return Optional.of(
+          secrets.open(purpose, key.sealedSecret()).equals(Optional.of(secret))
+              ? key
+              : key.withSecret(secrets.seal(purpose, secret)));
     }
-    if (identities.isKeyTaken(draft, id)) {
+    if (identities.accounts().find(id).isPresent()) {
       throw IamException.exists(
           "declare.users." + id + ": another user has this access key, expected another name");
     }
+    if (identities.isKeyTaken(draft, id)) {
+      LOG.warn("declare.users.{}: its access key is not added, because another user has it", id);
+      return Optional.empty();
+    }
     boolean isActive = user.keys.isEmpty() || user.keys.stream().anyMatch(UserKey::active);
-    return UserKey.of(id, secret, isActive, now, KeyLimits.NONE, secrets);
+    return Optional.of(UserKey.of(id, secret, isActive, now, KeyLimits.NONE, secrets));
   }
 
   private static String arn(IdentityDraft draft, String user, String policy) {
