@@ -14,7 +14,6 @@ import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
-import ninebark.gateway.s3.condition.ConditionSource;
 import ninebark.gateway.s3.operation.Operation;
 import ninebark.gateway.s3.operation.Operations;
 import ninebark.gateway.s3.parameter.ImportHeaders;
@@ -129,11 +128,6 @@ record Handlers(
   private boolean mayLearn(S3Request request, S3Exception refused) throws IOException {
     return refused.error() != S3Error.NO_SUCH_KEY
         || !request.operation().isRead()
-        || authorizer.isAllowed(
-            ConditionSource.of(
-                request, S3Operation.HEAD_BUCKET, request.existingBucket(), Optional.empty()),
-            S3Operation.HEAD_BUCKET.action(),
-            request.bucketName(),
-            Optional.empty());
+        || authorizer.mayList(request, request.bucket());
   }
 }

@@ -352,6 +352,16 @@ record RequestAuthorizer(
   }
 
   @Override
+  public boolean mayList(S3Request request, Bucket bucket) throws IOException {
+    var operation = S3Operation.HEAD_BUCKET;
+    return isAllowed(
+        ConditionSource.of(request, operation, Optional.of(bucket), Optional.empty()),
+        operation.action(),
+        Optional.of(bucket.name().value()),
+        Optional.empty());
+  }
+
+  @Override
   public boolean isAllowedUnder(Policy policy, S3Request sent, String action) throws IOException {
     var request = sent.recentlyAuthorized();
     var source =

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.access.sigv4.Signer;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -298,16 +300,9 @@ class EndedRightsTest {
   void a_setting_that_is_held_open_does_not_get_past_an_mfa_delete_that_was_enabled_meanwhile()
       throws IOException {
     TestBuckets.setVersioning(store, name, Versioning.ENABLED);
-    var enable =
-        new Command.PutDocument(
-            TestBuckets.find(store, name).id(), DocumentName.MFA_DELETE, MfaDelete.DOCUMENT);
     Runnable meanwhile =
         () -> {
-          try {
-            var _ = store.index.submit(enable);
-          } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-          }
+          enableMfaDelete();
           store.clockOffset = LATER;
         };
     var body = "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>";
@@ -320,9 +315,16 @@ class EndedRightsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"?policy", "?acl", "/plan?acl"})
-  void a_setting_that_is_held_open_makes_nothing_public_after_that_was_blocked(String target)
-      throws IOException {
+  @CsvSource({
+    "?policy,PT10M,409 OperationAborted",
+    "?acl,PT10M,409 OperationAborted",
+    "/plan?acl,PT10M,409 OperationAborted",
+    "?policy,PT0S,403 AccessDenied",
+    "?acl,PT0S,403 AccessDenied",
+    "/plan?acl,PT0S,403 AccessDenied"
+  })
+  void a_setting_that_is_held_open_makes_nothing_public_after_that_was_blocked(
+      String target, Duration held, String outcome) throws IOException {
     root.delete(bucket + "?publicAccessBlock");
     root.delete(bucket + "?ownershipControls");
     var everyone =
@@ -344,11 +346,10 @@ class EndedRightsTest {
     Runnable meanwhile =
         () -> {
           assertThat(root.put(bucket + "?publicAccessBlock", block).status()).isEqualTo(200);
-          store.clockOffset = LATER;
+          store.clockOffset = held;
         };
 
-    assertThat(slowly("PUT", bucket + target, body, meanwhile).outcome())
-        .isEqualTo("409 OperationAborted");
+    assertThat(slowly("PUT", bucket + target, body, meanwhile).outcome()).isEqualTo(outcome);
 
     var stranger = SignedHttp.anonymous(store);
     assertThat(stranger.get(bucket).status()).isEqualTo(403);
@@ -495,5 +496,98 @@ class EndedRightsTest {
                 .outcome())
         .isEqualTo("403 AccessDenied");
     assertThat(root.get(bucket + "?policy").text()).contains("Deny");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"PutBucketTagging", "TagResource", "PutBucketAbac"})
+  void a_request_that_is_held_open_does_not_restore_the_tags_that_gave_it_its_right(String held)
+      throws IOException {
+    var tag = "<Tag><Key>team</Key><Value>red</Value></Tag>";
+    var tagging = "<Tagging><TagSet>" + tag + "</TagSet></Tagging>";
+    var abac = "<AbacStatus><Status>Enabled</Status></AbacStatus>";
+    assertThat(root.put(bucket + "?tagging", tagging).status()).isEqualTo(200);
+    assertThat(root.put(bucket + "?abac", abac).status()).isEqualTo(200);
+    setPolicy(
+        statement(
+            "Allow",
+            "s3:*",
+            ", \"Condition\": {\"StringEquals\": {\"aws:ResourceTag/team\": \"red\"}}"));
+    assertThat(user.get(bucket + "/plan").status()).isEqualTo(200);
+    Runnable untag = () -> root.delete(bucket + "?tagging");
+
+    var response =
+        switch (held) {
+          case "PutBucketTagging" -> slowly("PUT", bucket + "?tagging", tagging, untag);
+          case "TagResource" ->
+              slowly(
+                  "POST",
+                  "/v20180820/tags/arn%3Aaws%3As3%3A%3A%3A" + name,
+                  "<TagResourceRequest><Tags>" + tag + "</Tags></TagResourceRequest>",
+                  untag,
+                  "x-amz-account-id: " + TestStore.ROOT.number());
+          default ->
+              slowly(
+                  "PUT",
+                  bucket + "?abac",
+                  abac,
+                  () -> root.put(bucket + "?abac", abac.replace("Enabled", "Disabled")));
+        };
+
+    assertThat(response.outcome()).isEqualTo("403 AccessDenied");
+    assertThat(user.get(bucket + "/plan").status()).isEqualTo(403);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"?lifecycle", "?versioning"})
+  void a_setting_does_not_get_past_an_mfa_delete_that_was_enabled_a_moment_ago(String target)
+      throws IOException {
+    TestBuckets.setVersioning(store, name, Versioning.ENABLED);
+    var body =
+        target.equals("?versioning")
+            ? "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>"
+            : """
+              <LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>
+                <Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>
+              """;
+
+    var response = slowly("PUT", bucket + target, body, this::enableMfaDelete);
+
+    assertThat(response.code()).isIn("AccessDenied", "InvalidBucketState");
+    assertThat(root.get(bucket + "?lifecycle").status()).isEqualTo(404);
+    assertThat(root.get(bucket + "?versioning").element("Status")).isEqualTo("Enabled");
+  }
+
+  private void enableMfaDelete() {
+    var id = TestBuckets.find(store, name).id();
+    try {
+      var _ =
+          store.index.submit(
+              new Command.PutDocument(id, DocumentName.MFA_DELETE, MfaDelete.DOCUMENT));
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+
+  @Test
+  void a_source_that_is_missing_is_revealed_only_to_a_user_who_may_list_its_bucket() {
+    var upload = root.post(bucket + "/copy?uploads", "").element("UploadId");
+    var source = "-source: " + name + "/missing";
+    Supplier<List<String>> outcomes =
+        () ->
+            Stream.of(
+                    user.get(bucket + "/missing"),
+                    user.put(bucket + "/copy", "", "x-amz-copy" + source),
+                    user.put(
+                        bucket + "/copy?partNumber=1&uploadId=" + upload,
+                        "",
+                        "x-amz-copy" + source),
+                    user.put(bucket + "/copy?renameObject", "", "x-amz-rename" + source))
+                .map(SignedHttp.Response::outcome)
+                .toList();
+    assertThat(outcomes.get()).containsOnly("404 NoSuchKey");
+
+    setPolicy(ALLOW_ALL, statement("Deny", "s3:ListBucket", ""));
+
+    assertThat(outcomes.get()).containsOnly("403 AccessDenied");
   }
 }

@@ -37,6 +37,9 @@ public interface ResourceAuthorizer {
    */
   List<Bucket> visible(S3Request request, List<Bucket> buckets) throws IOException;
 
+  /** Returns true if the caller may list a bucket, and so may learn that it lacks a key. */
+  boolean mayList(S3Request request, Bucket bucket) throws IOException;
+
   /** Returns true if the caller may perform an action on the bucket under another bucket policy. */
   boolean isAllowedUnder(Policy policy, S3Request request, String action) throws IOException;
 

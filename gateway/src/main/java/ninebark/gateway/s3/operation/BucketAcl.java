@@ -24,7 +24,12 @@ record BucketAcl(Backend backend) {
     acls.requireAcls(request);
     var acl = acls.replacement(request, AccessControlList.Resource.BUCKET, bucket.owner());
     var text = Optional.of(acl.text()).filter(_ -> !acl.grants().isEmpty());
-    new BucketSettings(backend).replaceRights(request, AccessControlList.KIND.name(), text);
+    new BucketSettings(backend)
+        .replace(
+            request,
+            AccessControlList.KIND.name(),
+            text,
+            current -> acls.requireUnblocked(acl, current));
     return S3Response.ok();
   }
 

@@ -1,6 +1,7 @@
 package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
+import java.util.Optional;
 import java.util.UUID;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
@@ -10,6 +11,7 @@ import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.RequestDocument;
 import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.metadata.Bucket;
 
 /**
  * GET and PUT /bucket?lifecycle. The default minimum object size for transitions is in a header
@@ -33,16 +35,20 @@ record BucketLifecycle(Backend backend) {
             request.headers().first(LifecycleDocument.SMALL_OBJECTS_HEADER),
             RequestDocument.text(request, backend));
     document.rules().targetClasses().forEach(this::requireClass);
-    if (BucketVersioning.hasMfaDelete(request)) {
+    new BucketSettings(backend)
+        .replace(
+            request,
+            LifecycleDocument.KIND.name(),
+            Optional.of(document.withIds(() -> UUID.randomUUID().toString()).text()),
+            BucketLifecycle::refuseMfaDelete);
+    return S3Response.of(200, header(document));
+  }
+
+  private static void refuseMfaDelete(Bucket bucket) {
+    if (BucketVersioning.hasMfaDelete(bucket)) {
       throw S3Error.INVALID_BUCKET_STATE.because(
           "A bucket with MFA delete cannot have a lifecycle configuration.");
     }
-    new BucketSettings(backend)
-        .store(
-            request,
-            LifecycleDocument.KIND.name(),
-            document.withIds(() -> UUID.randomUUID().toString()).text());
-    return S3Response.of(200, header(document));
   }
 
   private static Headers header(LifecycleDocument document) {

@@ -14,6 +14,7 @@ import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.RequestDocument;
 import ninebark.gateway.s3.condition.ConditionKey;
+import ninebark.metadata.Bucket;
 
 /** GET and PUT /bucket?policy, and GET /bucket?policyStatus. */
 record BucketPolicy(Backend backend) {
@@ -28,13 +29,7 @@ record BucketPolicy(Backend backend) {
     if (policy.needsLevelFour()) {
       backend.requireLevel(DefaultStorageClass.LEVEL, "the actions for a default storage class");
     }
-    if (policy.isPublic() && backend.documents().publicAccessBlock(bucket).blockPublicPolicy()) {
-      throw S3Error.ACCESS_DENIED
-          .because(
-              "The policy would make the bucket public, which its public access block forbids"
-                  + " (BlockPublicPolicy).")
-          .with("BlockedBy", "BlockPublicPolicy");
-    }
+    requireUnblocked(policy, bucket);
     var stored = PrincipalText.replace(text, backend.principals()::stored);
     if (!request.headers().first(CONFIRMATION).map("true"::equalsIgnoreCase).orElse(false)
         && !backend
@@ -49,8 +44,23 @@ record BucketPolicy(Backend backend) {
               + CONFIRMATION
               + ": true (--confirm-remove-self-bucket-access).");
     }
-    new BucketSettings(backend).replaceRights(request, Policy.KIND.name(), Optional.of(stored));
+    new BucketSettings(backend)
+        .replace(
+            request,
+            Policy.KIND.name(),
+            Optional.of(stored),
+            current -> requireUnblocked(policy, current));
     return S3Response.noContent();
+  }
+
+  private void requireUnblocked(Policy policy, Bucket bucket) throws IOException {
+    if (policy.isPublic() && backend.documents().publicAccessBlock(bucket).blockPublicPolicy()) {
+      throw S3Error.ACCESS_DENIED
+          .because(
+              "The policy would make the bucket public, which its public access block forbids"
+                  + " (BlockPublicPolicy).")
+          .with("BlockedBy", "BlockPublicPolicy");
+    }
   }
 
   S3Response get(S3Request request) throws IOException {

@@ -20,6 +20,7 @@ import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.RequestDocument;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.parameter.ObjectTags;
+import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.Query;
@@ -48,13 +49,12 @@ public record BucketSettings(Backend backend) {
   S3Response putTags(S3Request request) throws IOException {
     var text = RequestDocument.text(request, backend);
     var tags = TagSet.KIND.parser().apply(text).tags();
-    backend
-        .authorizer()
-        .authorizeBucket(ObjectTags.withTags(request, tags), request.operation().action());
+    var tested = ObjectTags.withTags(request, tags);
+    backend.authorizer().authorizeBucket(tested, request.operation().action());
     if (tags.isEmpty()) {
-      remove(request, TagSet.KIND.name());
+      remove(tested, TagSet.KIND.name());
     } else {
-      store(request, TagSet.KIND.name(), text);
+      store(tested, TagSet.KIND.name(), text);
     }
     return S3Response.ok();
   }
@@ -162,20 +162,33 @@ public record BucketSettings(Backend backend) {
   }
 
   void store(S3Request request, DocumentName name, String text) throws IOException {
-    change(request, backend, new Command.PutDocument(request.bucket().id(), name, text), "");
+    replace(request, name, Optional.of(text), _ -> {});
+  }
+
+  /** Deletes a document. Sends no command if the bucket has none. */
+  void remove(S3Request request, DocumentName name) throws IOException {
+    if (request.bucket().documents().contains(name)) {
+      replace(request, name, Optional.empty(), _ -> {});
+    }
+  }
+
+  /** Refuses a new document that the other settings of its bucket forbid. */
+  interface Check {
+    void require(Bucket bucket) throws IOException;
   }
 
   /**
-   * Replaces a document that can grant the right to replace it. The request must be allowed by the
-   * very settings that it replaces, because a client that always keeps such a request open could
-   * otherwise undo each revocation.
+   * Replaces a document. The request must be allowed by the very settings that it changes. A client
+   * that always keeps such a request open could otherwise undo each revocation by a policy, an ACL
+   * or a tag, and get past a new public access block or MFA delete.
    *
    * @param text empty to delete the document
    */
-  void replaceRights(S3Request request, DocumentName name, Optional<String> text)
+  void replace(S3Request request, DocumentName name, Optional<String> text, Check check)
       throws IOException {
     var bucket = request.bucket();
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      check.require(bucket);
       switch (backend.submit(
           new Command.ReplaceDocument(bucket.id(), bucket.epoch(), name, text))) {
         case Reply.ReplaceDocument.Replaced() -> {
@@ -184,21 +197,18 @@ public record BucketSettings(Backend backend) {
         case Reply.ReplaceDocument.BucketChanged() -> {}
         case Reply.ReplaceDocument.TooManyDocuments(int limit) -> throw tooManyDocuments(limit);
       }
-      bucket =
-          backend
-              .query(new Query.FindBucket(bucket.name()))
-              .filter(found -> found.id().equals(request.bucket().id()))
-              .orElseThrow(request::noSuchBucket);
+      bucket = current(request);
       backend.authorizer().authorizeUnder(bucket, request);
     }
     throw S3Error.OPERATION_ABORTED.exception();
   }
 
-  /** Deletes a document. Sends no command if the bucket has none. */
-  void remove(S3Request request, DocumentName name) throws IOException {
-    if (request.bucket().documents().contains(name)) {
-      change(request, backend, new Command.DeleteDocument(request.bucket().id(), name), "");
-    }
+  /** Returns the bucket of a request with the settings that it has now. */
+  Bucket current(S3Request request) throws IOException {
+    return backend
+        .query(new Query.FindBucket(request.bucket().name()))
+        .filter(found -> found.id().equals(request.bucket().id()))
+        .orElseThrow(request::noSuchBucket);
   }
 
   /**

@@ -1,6 +1,7 @@
 package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
+import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlWriter;
@@ -10,6 +11,7 @@ import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.RequestDocument;
+import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.Versioning;
 
@@ -23,7 +25,7 @@ record BucketVersioning(Backend backend) {
       case ENABLED -> xml.text("Status", "Enabled");
       case SUSPENDED -> xml.text("Status", "Suspended");
     }
-    if (hasMfaDelete(request)) {
+    if (hasMfaDelete(request.bucket())) {
       xml.text("MfaDelete", "Enabled");
     }
     return S3Response.xml(xml.close("VersioningConfiguration"));
@@ -45,15 +47,17 @@ record BucketVersioning(Backend backend) {
     if (mfaDelete.filter(text -> !text.equals("Enabled") && !text.equals("Disabled")).isPresent()) {
       throw S3Error.MALFORMED_XML.exception();
     }
-    boolean hadMfaDelete = hasMfaDelete(request);
+    var settings = new BucketSettings(backend);
+    // MFA delete may have been enabled while the client was sending the document.
+    var bucket = settings.current(request);
+    boolean hadMfaDelete = hasMfaDelete(bucket);
     boolean hasMfaDelete = mfaDelete.map("Enabled"::equals).orElse(hadMfaDelete);
     if ((hadMfaDelete || hasMfaDelete) && !request.origin().isWithMfa()) {
       throw S3Error.ACCESS_DENIED.because(
           "Changing the versioning of a bucket with MFA delete requires x-amz-mfa.");
     }
-    if (hasMfaDelete && request.bucket().documents().contains(LifecycleDocument.KIND.name())) {
-      throw S3Error.INVALID_BUCKET_STATE.because(
-          "A bucket with a lifecycle configuration cannot have MFA delete.");
+    if (hasMfaDelete) {
+      refuseLifecycle(bucket);
     }
     // MinIO's extensions.
     boolean excludes =
@@ -80,7 +84,11 @@ record BucketVersioning(Backend backend) {
         };
     // In this order, an interruption leaves MFA delete enabled.
     if (hasMfaDelete && !hadMfaDelete) {
-      new BucketSettings(backend).store(request, MfaDelete.KIND.name(), MfaDelete.DOCUMENT);
+      settings.replace(
+          request,
+          MfaDelete.KIND.name(),
+          Optional.of(MfaDelete.DOCUMENT),
+          BucketVersioning::refuseLifecycle);
     }
     BucketSettings.change(
         request,
@@ -91,14 +99,21 @@ record BucketVersioning(Backend backend) {
                 + " changed."
             : "An Object Lock configuration is present on this bucket, so the versioning state"
                 + " cannot be changed.");
-    if (!hasMfaDelete) {
-      new BucketSettings(backend).remove(request, MfaDelete.KIND.name());
+    if (hadMfaDelete && !hasMfaDelete) {
+      settings.replace(request, MfaDelete.KIND.name(), Optional.empty(), _ -> {});
     }
     return S3Response.ok();
   }
 
-  static boolean hasMfaDelete(S3Request request) {
-    return request.bucket().documents().contains(MfaDelete.KIND.name());
+  static boolean hasMfaDelete(Bucket bucket) {
+    return bucket.documents().contains(MfaDelete.KIND.name());
+  }
+
+  private static void refuseLifecycle(Bucket bucket) {
+    if (bucket.documents().contains(LifecycleDocument.KIND.name())) {
+      throw S3Error.INVALID_BUCKET_STATE.because(
+          "A bucket with a lifecycle configuration cannot have MFA delete.");
+    }
   }
 
   private static boolean isOn(XmlElement document, String name) {

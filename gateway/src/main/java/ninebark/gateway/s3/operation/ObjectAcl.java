@@ -3,6 +3,7 @@ package ninebark.gateway.s3.operation;
 import java.io.IOException;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.protocol.document.AccessControlList;
+import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Access;
@@ -40,6 +41,9 @@ record ObjectAcl(Backend backend) {
     backend
         .authorizer()
         .authorize(request, Access.toTarget(request), bucket, requested.info(backend));
+    if (!ReplicationHeader.isFromSite(request.headers())) {
+      acls.requireUnblocked(acl, new BucketSettings(backend).current(request));
+    }
     var reply =
         backend.submit(
             new Command.SetGrants(

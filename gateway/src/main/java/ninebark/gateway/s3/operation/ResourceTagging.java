@@ -23,7 +23,6 @@ import ninebark.gateway.s3.backend.RequestDocument;
 import ninebark.gateway.s3.parameter.ObjectTags;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
-import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Tag;
 
@@ -96,15 +95,10 @@ record ResourceTagging(Backend backend) {
    */
   private void change(S3Request request, List<Tag> named, Consumer<Map<String, String>> change)
       throws IOException {
-    backend
-        .authorizer()
-        .authorizeBucket(ObjectTags.withTags(request, named), request.operation().action());
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      var bucket =
-          backend
-              .query(new Query.FindBucket(request.bucket().name()))
-              .filter(found -> found.id().equals(request.bucket().id()))
-              .orElseThrow(request::noSuchBucket);
+      var bucket = new BucketSettings(backend).current(request);
+      // The right to change the tags may depend on them.
+      backend.authorizer().authorizeUnder(bucket, ObjectTags.withTags(request, named));
       var tags = new LinkedHashMap<String, String>();
       tags(bucket).forEach(tag -> tags.put(tag.key(), tag.value()));
       change.accept(tags);

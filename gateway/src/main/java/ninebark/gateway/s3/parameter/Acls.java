@@ -119,6 +119,11 @@ public record Acls(Backend backend) {
 
   private void check(AccessControlList acl, Bucket bucket) throws IOException {
     validate(acl);
+    requireUnblocked(acl, bucket);
+  }
+
+  /** Refuses a public ACL if the public access block of the bucket forbids it. */
+  public void requireUnblocked(AccessControlList acl, Bucket bucket) throws IOException {
     if (acl.isPublic() && backend.documents().publicAccessBlock(bucket).blockPublicAcls()) {
       throw S3Error.ACCESS_DENIED.because(
           "The ACL would allow public access, which the public access block of the bucket forbids"

@@ -149,18 +149,16 @@ public record CopySource(
   /** Looks up the source, authorizes reading it, and checks the conditions on it. */
   public Opened open(S3Request request, Backend backend) throws IOException {
     var from = readable(request, backend);
-    var object =
-        found(
-            from,
-            index(request, backend, from).query(new Query.ReadObject(from.id(), key, version)));
+    var lookup = index(request, backend, from).query(new Query.ReadObject(from.id(), key, version));
+    var object = found(request, backend, from, lookup);
     return new Opened(check(request, backend, from, object.info()), object.content());
   }
 
   /** Looks up a source in the request's bucket. The caller has authorized reading it. */
   public Found head(S3Request request, Backend backend) throws IOException {
     var from = request.bucket();
-    return new Found(
-        from, found(from, backend.index().query(new Query.HeadObject(from.id(), key, version))));
+    var lookup = backend.index().query(new Query.HeadObject(from.id(), key, version));
+    return new Found(from, found(request, backend, from, lookup));
   }
 
   /** Does the same as {@link #open} with a source that was looked up already. */
@@ -201,17 +199,26 @@ public record CopySource(
     return new Found(from, info);
   }
 
-  private <T> T found(Bucket from, Lookup<T> lookup) {
+  private <T> T found(S3Request request, Backend backend, Bucket from, Lookup<T> lookup)
+      throws IOException {
     return switch (lookup) {
       case Lookup.Hit<T>(var found) -> found;
       case Lookup.NoSuchKey<T>(), Lookup.NoSuchVersion<T>() ->
-          throw RequestedVersion.notFound(from, version, key);
+          throw notFound(request, backend, from);
       case Lookup.DeleteMarker<T>(var _, var _) ->
           throw isVersioned()
               ? S3Error.INVALID_REQUEST.because(
                   "The source of a copy request may not specifically refer to a delete marker by"
                       + " version id.")
-              : RequestedVersion.notFound(from, version, key);
+              : notFound(request, backend, from);
     };
+  }
+
+  /** As in a download, a caller without ListBucket gets AccessDenied instead of NoSuchKey. */
+  private S3Exception notFound(S3Request request, Backend backend, Bucket from) throws IOException {
+    return version instanceof VersionSelector.Current
+            && !backend.authorizer().mayList(request, from)
+        ? S3Error.ACCESS_DENIED.exception()
+        : RequestedVersion.notFound(from, version, key);
   }
 }
