@@ -254,4 +254,16 @@ class MinioExtensionsTest {
         .isEqualTo("501 NotImplemented");
     assertThat(keys("conditional")).containsExactly("a");
   }
+
+  @Test
+  void a_forced_deletion_that_names_one_version_deletes_none() {
+    TestBuckets.makeVersioned(store, http, "one-version");
+    var old =
+        "/one-version/a?versionId=" + http.put("/one-version/a", "old").header("x-amz-version-id");
+    http.put("/one-version/a", "new");
+
+    assertThat(http.delete(old, FORCE).outcome()).isEqualTo("501 NotImplemented");
+    assertThat(http.get(old).text()).isEqualTo("old");
+    assertThat(http.get("/one-version/a").text()).isEqualTo("new");
+  }
 }

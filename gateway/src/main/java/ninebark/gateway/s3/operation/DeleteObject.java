@@ -25,6 +25,10 @@ record DeleteObject(Backend backend) implements Operation {
       if (!(Conditions.deletePrecondition(request.headers()) instanceof Precondition.None)) {
         throw S3Error.NOT_IMPLEMENTED.because("A forced deletion cannot have a condition.");
       }
+      if (request.query().has("versionId")) {
+        throw S3Error.NOT_IMPLEMENTED.because(
+            "A forced deletion removes all versions, so it cannot have a version id.");
+      }
       new ForceDelete(backend).deleteTree(request);
       return S3Response.noContent();
     }
