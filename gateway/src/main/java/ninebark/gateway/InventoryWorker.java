@@ -115,7 +115,9 @@ final class InventoryWorker implements Worker.Owner, AutoCloseable {
   private void writeIfDue(Bucket bucket, InventoryDocument inventory, String configuration)
       throws IOException {
     var now = clock.instant();
-    var into = new ServiceWrites.Target(inventory.target().bucket(), inventory.target().account());
+    var into =
+        new ServiceWrites.Target(
+            inventory.target().bucket(), BucketInventory.recipient(bucket, inventory.target()));
     var folder = InventoryReport.folder(bucket, inventory);
     var service = BucketInventory.service(bucket);
     var name = "inventory " + inventory.id() + " of bucket " + bucket.name().value();

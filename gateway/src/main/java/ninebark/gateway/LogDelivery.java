@@ -9,7 +9,6 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.ByteSource;
 import ninebark.gateway.http.message.Headers;
@@ -110,8 +109,7 @@ final class LogDelivery implements Worker.Owner, AutoCloseable {
     try {
       writes.put(
           BucketLogging.service(source.get()),
-          new ServiceWrites.Target(
-              target.get().bucket(), Optional.of(source.get().owner().value())),
+          new ServiceWrites.Target(target.get().bucket(), source.get().owner().value()),
           key(target.get(), source.get(), batch.day(), now),
           Headers.builder().add("content-type", "text/plain").build(),
           ByteSource.of(body),

@@ -3,7 +3,6 @@ package ninebark.gateway;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.Optional;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.ByteSource;
@@ -26,7 +25,7 @@ record ServiceWrites(Index index, RequestAuthorizer authorizer, Handlers handler
    * @param owner id or number of the account that must own it; another account's bucket may have
    *     taken its name
    */
-  record Target(String bucket, Optional<String> owner) {}
+  record Target(String bucket, String owner) {}
 
   /**
    * Checks that a service may write an object now.
@@ -70,7 +69,7 @@ record ServiceWrites(Index index, RequestAuthorizer authorizer, Handlers handler
         index
             .findBucket(target.bucket())
             .orElseThrow(() -> RequestAuthorizer.noSuchBucket(target.bucket()));
-    if (!target.owner().map(into.owner()::isNamed).orElse(true)) {
+    if (!into.owner().isNamed(target.owner())) {
       throw S3Error.ACCESS_DENIED.because("Bucket " + into.name() + " belongs to another account");
     }
     if (key.getBytes(StandardCharsets.UTF_8).length > ObjectKey.MAX_BYTES) {

@@ -195,6 +195,31 @@ class BucketInventoryTest {
         .map(name -> root.get("/lists/" + name).text());
   }
 
+  @Test
+  void another_account_gets_an_inventory_only_if_the_configuration_names_it() throws Exception {
+    var other = SignedHttp.other(store);
+    var policy = POLICY.replace("lists", "taken");
+    var unnamed = inventory("taken", "CSV", "Current", "").replace(":lists", ":taken");
+    var target = "/shop?inventory&id=taken";
+    root.put("/taken", "");
+    root.put("/taken?policy", policy);
+    assertThat(root.put(target, unnamed).status()).isEqualTo(200);
+    assertThat(root.delete("/taken", "x-minio-force-delete: true").status()).isEqualTo(204);
+    other.put("/taken", "");
+    assertThat(other.put("/taken?policy", policy).status()).isEqualTo(204);
+
+    // The inventories of a bucket are written in the order of their ids.
+    put("written-later", "CSV", "Current");
+    runWorker(() -> manifests("written-later").findAny().isPresent());
+
+    assertThat(other.get("/taken?list-type=2").xml().all("Contents")).isEmpty();
+    assertThat(root.put(target, unnamed).outcome()).isEqualTo("400 InvalidArgument");
+    var account = "<AccountId>" + TestStore.OTHER.number() + "</AccountId>";
+    assertThat(root.put(target, unnamed.replace("<Format>", account + "<Format>")).status())
+        .isEqualTo(200);
+    runWorker(() -> other.get("/taken?list-type=2").text().contains("manifest.checksum"));
+  }
+
   /** Reads rows as maps. */
   private static final class Rows
       implements Hydrator<Map<String, Object>, Map<String, Object>, String[]> {

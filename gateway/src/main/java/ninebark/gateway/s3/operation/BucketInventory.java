@@ -27,10 +27,12 @@ public record BucketInventory(Backend backend) {
     if (into.isEmpty()) {
       throw S3Error.invalidArgument("The target bucket does not exist.", "Bucket", target);
     }
-    var account = inventory.target().account();
-    if (!account.map(into.get().owner()::isNamed).orElse(true)) {
+    var account = recipient(source, inventory.target());
+    if (!into.get().owner().isNamed(account)) {
       throw S3Error.invalidArgument(
-          "The target bucket belongs to another account.", "AccountId", account.get());
+          "The target bucket belongs to another account. AccountId must name its owner.",
+          "AccountId",
+          account);
     }
     var folder = InventoryReport.folder(source, inventory);
     if (!new ServiceTarget(backend, into.get())
@@ -41,6 +43,14 @@ public record BucketInventory(Backend backend) {
           "Bucket",
           target);
     }
+  }
+
+  /**
+   * Returns the account that must own the target bucket. By default it is that of the source,
+   * because any account can take the name of a target that was deleted.
+   */
+  public static String recipient(Bucket source, InventoryDocument.Target target) {
+    return target.account().orElse(source.owner().number());
   }
 
   /** Returns the headers of the uploads that policies can test. S3 sends the same. */
