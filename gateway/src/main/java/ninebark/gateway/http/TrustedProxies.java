@@ -68,6 +68,7 @@ final class TrustedProxies {
       return new Origin(sender, isEncrypted);
     }
     var standard = elements(headers, "forwarded");
+    requireWholeQuotes(standard);
     var client = client(elements(headers, "x-forwarded-for"));
     var standardClient =
         client(standard.stream().map(each -> parameter(each, "for").orElse("unknown")).toList());
@@ -99,6 +100,20 @@ final class TrustedProxies {
         .map(String::strip)
         .filter(element -> !element.isEmpty())
         .toList();
+  }
+
+  /**
+   * Refuses a quoted value that contains a separator. A proxy quotes the host that its client has
+   * sent, in which that client could otherwise write an address of its choice.
+   */
+  private static void requireWholeQuotes(List<String> elements) throws MalformedRequestException {
+    for (var element : elements) {
+      for (var pair : element.split(";", -1)) {
+        if (pair.indexOf('\\') >= 0 || pair.chars().filter(c -> c == '"').count() % 2 != 0) {
+          throw new MalformedRequestException("A value in Forwarded contains a separator.");
+        }
+      }
+    }
   }
 
   /** Returns a parameter of an element such as {@code for="[2001:db8::1]:4711";proto=https}. */

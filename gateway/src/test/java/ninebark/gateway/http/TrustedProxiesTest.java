@@ -72,6 +72,21 @@ class TrustedProxiesTest {
   }
 
   @Test
+  void a_client_cannot_name_an_address_in_a_host_that_the_proxy_quotes() throws Exception {
+    assertThat(origin("10.0.0.1", "Forwarded: host=\"s3.example.org:443\";for=192.0.2.1"))
+        .isEqualTo("192.0.2.1 http");
+    for (var forged :
+        List.of(
+            "host=\"x;for=127.0.0.1;a=\";for=192.0.2.1",
+            "for=192.0.2.1;host=\"x,for=127.0.0.1;proto=https;a=\"",
+            "host=\"x\\\";for=127.0.0.1;a=\\\"\";for=192.0.2.1")) {
+      assertThatThrownBy(() -> origin("10.0.0.1", "Forwarded: " + forged))
+          .as(forged)
+          .isInstanceOf(MalformedRequestException.class);
+    }
+  }
+
+  @Test
   void malformed_ranges_are_refused() {
     assertThatThrownBy(() -> new TrustedProxies(List.of("10.0.0.0/33")))
         .hasMessageContaining("10.0.0.0/33");
