@@ -183,10 +183,10 @@ public final class KeyHolders {
   static KeyHolder ofDirectoryUser(
       Account account, String name, KeyHolder.Token token, Permissions permissions) {
     // Names of other federated users have no slash, so none of them can equal this name.
-    var arn = federatedArn(account.id().number(), "ldap/" + name);
+    var arn = federatedArn(account.id().number(), KeyHolder.DIRECTORY_PREFIX + name);
     return new KeyHolder(
         new Caller(account.names(), arn, arn, Optional.empty()),
-        "ldap/" + name,
+        KeyHolder.DIRECTORY_PREFIX + name,
         Optional.empty(),
         Map.of(),
         Optional.of(token),

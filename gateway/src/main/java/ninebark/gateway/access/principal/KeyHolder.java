@@ -32,6 +32,9 @@ public record KeyHolder(
     AccountControls controls,
     Optional<KeyHolder> issuer) {
 
+  /** Begins the id of a user of the LDAP directory. No other id contains a slash. */
+  public static final String DIRECTORY_PREFIX = "ldap/";
+
   private static final String TAG_KEY = "aws:principaltag/";
 
   /**
@@ -137,10 +140,11 @@ public record KeyHolder(
 
   /**
    * Returns true if the holder may use what the policy of a resource grants to it by name. A grant
-   * to a user does not widen the policy of the user's access key or session.
+   * to a user, also of the LDAP directory, does not widen the policy of the user's access key or
+   * session.
    */
   public boolean mayUseGrant(String action, String resource, ConditionValues request) {
-    return userName.isEmpty()
+    return (userName.isEmpty() && !id.startsWith(DIRECTORY_PREFIX))
         || permissions.orElseThrow().isWithinSessionPolicies(caller, action, resource, request);
   }
 

@@ -14,6 +14,7 @@ import ninebark.gateway.access.identities.ConsoleSessions;
 import ninebark.gateway.access.identities.FailedLogins;
 import ninebark.gateway.access.identities.IamException;
 import ninebark.gateway.access.identities.Identities;
+import ninebark.gateway.access.sigv4.SignatureVerifier;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.http.Exchange;
 import ninebark.gateway.http.error.S3Error;
@@ -60,7 +61,10 @@ record ConsoleLogin(
     var key = identities.find(name, Optional.empty());
     var parameters = new LinkedHashMap<String, String>();
     parameters.put("DurationSeconds", Long.toString(ConsoleSessions.IDLE_TIME.toSeconds()));
-    if (key.isEmpty() && hasDirectory) {
+    // Any account can add an access key whose id is the name of a person in the directory.
+    if (hasDirectory
+        && key.filter(found -> SignatureVerifier.constantTimeEquals(found.secret(), secret))
+            .isEmpty()) {
       // STS counts the wrong passwords of the directory itself.
       parameters.put("Action", "AssumeRoleWithLDAPIdentity");
       parameters.put("LDAPUsername", name);

@@ -25,6 +25,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +33,11 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.access.federation.LdapConfig;
+import ninebark.gateway.access.identities.IamResource;
+import ninebark.gateway.access.identities.SecretBox;
+import ninebark.gateway.conformance.SignedHttp;
 import ninebark.gateway.http.TestCertificate;
+import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.fixture.Changed;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -265,6 +270,73 @@ class LdapLoginTest {
       assertThat(view.body()).contains(":federated-user/ldap/ann");
     } finally {
       admin.close(Duration.ZERO);
+    }
+  }
+
+  @Test
+  void an_account_cannot_lock_a_person_out_of_the_console_by_a_key_with_that_name()
+      throws Exception {
+    var secrets = new SecretBox(RootKeys.of(new byte[RootKeys.KEY_BYTES]));
+    var _ =
+        store
+            .identities()
+            .change(
+                TestStore.OTHER,
+                draft -> {
+                  var user = new IamResource.User();
+                  user.keys.add(
+                      IamResource.UserKey.of(
+                          "ANN",
+                          "key-secret",
+                          true,
+                          Instant.now(),
+                          IamResource.KeyLimits.NONE,
+                          secrets));
+                  draft.addWithDerivedId(user, "squatter", Instant.now());
+                  return user;
+                });
+    var admin = store.admin(Map.of());
+    try (var http = HttpClient.newHttpClient()) {
+      var session =
+          HttpRequest.newBuilder(
+                  URI.create("http://127.0.0.1:" + admin.address().getPort() + "/console/session"))
+              .header("x-ninebark-console", "1");
+      var statuses = new ArrayList<Integer>();
+      for (var secret : List.of("secret of ann", "key-secret", "wrong")) {
+        var login = "{\"name\": \"ANN\", \"secret\": \"%s\"}".formatted(secret);
+        var request = session.POST(HttpRequest.BodyPublishers.ofString(login)).build();
+        statuses.add(http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode() / 100);
+      }
+      assertThat(statuses).containsExactly(2, 2, 4);
+    } finally {
+      admin.close(Duration.ZERO);
+    }
+  }
+
+  @Test
+  void a_grant_to_a_person_does_not_widen_the_policy_of_a_session() throws Exception {
+    var grant =
+        """
+        {"Statement": {"Effect": "Allow", "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::%s",
+          "Principal": {"AWS": "arn:aws:sts::%s:federated-user/ldap/ann"}}}
+        """
+            .formatted(BUCKET, TestStore.ROOT.number());
+    assertThat(SignedHttp.root(store).put("/" + BUCKET + "?policy", grant).status()).isEqualTo(204);
+    var limit =
+        """
+        {"Statement": {"Effect": "Allow", "Action": "s3:PutObject", "Resource": "*"}}
+        """;
+    var login =
+        "Action=AssumeRoleWithLDAPIdentity&LDAPUsername=ann&LDAPPassword=secret+of+ann&Policy=";
+    var response =
+        SignedHttp.anonymous(store)
+            .post("/?" + login + URLEncoder.encode(limit, StandardCharsets.UTF_8), "");
+
+    try (var whole = s3(login(store, "ann", "secret of ann"));
+        var limited = s3(response.text())) {
+      assertThat(whole.listObjectsV2(r -> r.bucket(BUCKET)).name()).isEqualTo(BUCKET);
+      assertThatThrownBy(() -> limited.listObjectsV2(r -> r.bucket(BUCKET)))
+          .hasMessageContaining("not authorized");
     }
   }
 
