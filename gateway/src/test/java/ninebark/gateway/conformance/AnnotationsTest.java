@@ -18,6 +18,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.AnnotationEntry;
 import software.amazon.awssdk.services.s3.model.ChecksumMode;
 import software.amazon.awssdk.services.s3.model.NoSuchAnnotationException;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Annotations of objects. */
 @Covers({
@@ -345,5 +346,24 @@ class AnnotationsTest {
             http.put("/versions/marked?annotation&annotationName=n&versionId=" + marker, "x")
                 .outcome())
         .isEqualTo("405 MethodNotAllowed");
+  }
+
+  @Test
+  void an_annotation_can_be_read_only_while_the_kms_key_of_its_object_can_be_used() {
+    var kms = SignedHttp.of(store, "kms", TestStore.ACCESS_KEY, TestStore.SECRET_KEY);
+    var created = kms.post("/", "{}", "x-amz-target: TrentService.CreateKey");
+    var id = new JsonMapper().readTree(created.text()).at("/KeyMetadata/KeyId").stringValue();
+    var key = "{\"KeyId\": \"" + id + "\"}";
+    var encryption = "x-amz-server-side-encryption";
+    http.put("/notes/kms", "x", encryption + ": aws:kms", encryption + "-aws-kms-key-id: " + id);
+    assertThat(http.put(at("kms", "n"), "summary").status()).isEqualTo(200);
+
+    assertThat(kms.post("/", key, "x-amz-target: TrentService.DisableKey").status()).isEqualTo(200);
+    assertThat(http.get(at("kms", "n")).outcome())
+        .isNotEqualTo("200")
+        .isEqualTo(http.get("/notes/kms").outcome());
+
+    assertThat(kms.post("/", key, "x-amz-target: TrentService.EnableKey").status()).isEqualTo(200);
+    assertThat(http.get(at("kms", "n")).text()).isEqualTo("summary");
   }
 }

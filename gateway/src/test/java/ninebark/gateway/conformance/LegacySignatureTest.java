@@ -283,4 +283,15 @@ class LegacySignatureTest {
       assertThat(form.post(strict, "/b-forms").outcome()).isEqualTo("400 InvalidRequest");
     }
   }
+
+  @Test
+  void a_link_to_a_listing_cannot_be_made_to_show_metadata() {
+    SignedHttp.root(store).put("/legacy/described", "x", "x-amz-meta-note: confidential");
+    var listing = "/legacy?list-type=2&metadata=true";
+
+    assertThat(send("GET", listing, "/legacy", "").text()).contains("confidential");
+    assertThat(plain.get(listing + "&" + presigned("GET", "/legacy", soon())).text())
+        .contains("described")
+        .doesNotContain("confidential");
+  }
 }

@@ -24,6 +24,7 @@ import ninebark.gateway.s3.parameter.ContinuationToken;
 import ninebark.gateway.s3.parameter.CopySource;
 import ninebark.gateway.s3.parameter.LockHeaders;
 import ninebark.gateway.s3.parameter.NumberParameter;
+import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.parameter.ObjectHeaders;
 import ninebark.gateway.s3.parameter.RequestedVersion;
 import ninebark.metadata.AnnotationInfo;
@@ -33,6 +34,7 @@ import ninebark.metadata.Checksum.Algorithm;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
+import ninebark.metadata.EncryptionHeaders;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
@@ -120,6 +122,7 @@ record ObjectAnnotations(Backend backend) {
                     new Query.ReadAnnotation(
                         bucket.id(), request.key(), requested.selector(), name)))
             .orElseThrow(() -> S3Error.NO_SUCH_ANNOTATION.with("AnnotationName", name));
+    requireKmsKey(request, annotation.version());
     var info = annotation.info();
     var response = S3Response.etag(info.etag());
     response.add("last-modified", HttpDates.http(info.lastModified()));
@@ -134,6 +137,17 @@ record ObjectAnnotations(Backend backend) {
                 (offset, count) -> ContentReader.open(backend, annotation.content(), offset, count),
                 Optional.of(annotation.content()));
     return new S3Response(200, response.build(), body);
+  }
+
+  /**
+   * Requires the use of the object's KMS key, if it has one. Annotations are not encrypted with
+   * that key, but they often repeat what the object contains.
+   */
+  private void requireKmsKey(S3Request request, VersionId version) throws IOException {
+    var object = new RequestedVersion(request, new VersionSelector.Exactly(version)).info(backend);
+    if (EncryptionHeaders.kmsKey(object.headers()).isPresent()) {
+      var _ = ObjectEncryption.toRead(request, backend, object.headers());
+    }
   }
 
   S3Response list(S3Request request) throws IOException {

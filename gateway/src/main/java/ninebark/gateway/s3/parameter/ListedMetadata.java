@@ -6,6 +6,7 @@ import java.util.Optional;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
+import ninebark.gateway.protocol.request.RequestOrigin;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Access;
@@ -25,8 +26,19 @@ import ninebark.storagenode.text.Texts;
 public record ListedMetadata(Backend backend, S3Request request, boolean isRequested) {
 
   public static ListedMetadata of(S3Request request, Backend backend) {
+    // Version 2 does not sign the parameter, so whoever has a link to a listing could add it.
+    boolean isUnsigned =
+        request
+            .origin()
+            .signature()
+            .filter(
+                signature ->
+                    signature.isLegacy() && signature.place() == RequestOrigin.SignaturePlace.QUERY)
+            .isPresent();
     return new ListedMetadata(
-        backend, request, request.query().first("metadata").map("true"::equals).orElse(false));
+        backend,
+        request,
+        !isUnsigned && request.query().first("metadata").map("true"::equals).orElse(false));
   }
 
   /**
