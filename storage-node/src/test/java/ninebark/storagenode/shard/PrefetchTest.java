@@ -69,6 +69,7 @@ class PrefetchTest {
     disk.files.setDeviceClass(deviceClass);
     disk.loseIndexAndOpen();
     disk.files.readAheads.clear();
+    disk.files.evictions.clear();
 
     int hintCount = (int) (CacheWindow.KEPT_BYTES / length) + 5;
     for (int hint = 0; hint < hintCount; hint++) {
