@@ -925,10 +925,24 @@ public sealed interface Command<R extends Reply> {
     }
   }
 
-  record SetTags(BucketId bucket, ObjectKey key, VersionSelector version, List<Tag> tags)
+  /**
+   * Replaces the tags of a version.
+   *
+   * @param expected if the version has other attributes, the command fails as by a precondition
+   */
+  record SetTags(
+      BucketId bucket,
+      ObjectKey key,
+      VersionSelector version,
+      List<Tag> tags,
+      @Since(AccessAttributes.LEVEL) Optional<AccessAttributes> expected)
       implements VersionChange {
     public SetTags {
       tags = List.copyOf(tags);
+    }
+
+    public SetTags(BucketId bucket, ObjectKey key, VersionSelector version, List<Tag> tags) {
+      this(bucket, key, version, tags, Optional.empty());
     }
 
     @Override
@@ -941,16 +955,27 @@ public sealed interface Command<R extends Reply> {
    * Replaces the access control list; an empty one gives access to the owner only.
    *
    * @param precondition on the version
+   * @param expected as for {@link SetTags}
    */
   record SetGrants(
       BucketId bucket,
       ObjectKey key,
       VersionSelector version,
       List<Grant> grants,
-      Precondition precondition)
+      Precondition precondition,
+      @Since(AccessAttributes.LEVEL) Optional<AccessAttributes> expected)
       implements VersionChange {
     public SetGrants {
       grants = List.copyOf(grants);
+    }
+
+    public SetGrants(
+        BucketId bucket,
+        ObjectKey key,
+        VersionSelector version,
+        List<Grant> grants,
+        Precondition precondition) {
+      this(bucket, key, version, grants, precondition, Optional.empty());
     }
 
     @Override

@@ -203,7 +203,7 @@ final class ChangeRows {
   private static Optional<Happened> rewrittenBy(
       Command.Keyspace<?> command, ObjectRow row, Instant now) {
     return switch (command) {
-      case Command.SetTags(_, _, _, var tags) ->
+      case Command.SetTags(_, _, _, var tags, _) ->
           Optional.of(
               new Happened(tags.isEmpty() ? Change.Kind.DELETE_TAGS : Change.Kind.PUT_TAGS));
       case Command.SetGrants _ -> Optional.of(new Happened(Change.Kind.PUT_ACL));

@@ -3,6 +3,7 @@ package ninebark.metadata.state;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import ninebark.metadata.AccessAttributes;
 import ninebark.metadata.AccessHistory;
 import ninebark.metadata.AccessTier;
 import ninebark.metadata.AccountId;
@@ -62,6 +63,9 @@ import ninebark.storagenode.Extent;
  * </ul>
  */
 final class KeyspaceState {
+  private static final Reply.ChangeVersion OTHER_ATTRIBUTES =
+      new Reply.ChangeVersion.PreconditionFailed(AccessAttributes.CONDITION);
+
   /** Minimum size of every part but the last, as in S3. */
   static final long MIN_PART_BYTES = 5L << 20;
 
@@ -669,6 +673,8 @@ final class KeyspaceState {
   private Reply.ChangeVersion change(
       VersionStack stack, StoredVersion.ObjectVersion existing, Command.VersionChange command) {
     return switch (command) {
+      case Command.SetTags set when differs(existing.row(), set.expected()) -> OTHER_ATTRIBUTES;
+      case Command.SetGrants set when differs(existing.row(), set.expected()) -> OTHER_ATTRIBUTES;
       case Command.SetTags set ->
           rewrite(stack, existing, modified(set.bucket(), existing.row()).withTags(set.tags()));
       case Command.SetGrants set -> setGrants(stack, existing, set);
@@ -682,6 +688,11 @@ final class KeyspaceState {
       case Command.PutAnnotation put -> putAnnotation(stack, existing, put);
       case Command.DeleteAnnotation delete -> deleteAnnotation(stack, existing, delete);
     };
+  }
+
+  private static boolean differs(ObjectRow row, Optional<AccessAttributes> expected) {
+    return expected.isPresent()
+        && !expected.get().equals(new AccessAttributes(row.tags(), row.grants()));
   }
 
   private static Reply.ChangeVersion rewrite(

@@ -1,7 +1,6 @@
 package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
-import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.protocol.document.AccessControlList;
 import ninebark.gateway.protocol.request.ReplicationHeader;
 import ninebark.gateway.s3.S3Request;
@@ -12,7 +11,6 @@ import ninebark.gateway.s3.parameter.Acls;
 import ninebark.gateway.s3.parameter.RequestedVersion;
 import ninebark.metadata.Command;
 import ninebark.metadata.Precondition;
-import ninebark.metadata.Reply;
 
 /** GET and PUT /bucket/key?acl. */
 record ObjectAcl(Backend backend) {
@@ -37,25 +35,23 @@ record ObjectAcl(Backend backend) {
     var info = requested.info(backend);
     backend.authorizer().authorize(request, Access.toTarget(request), bucket, info);
     var acl = acls.replacement(request, AccessControlList.Resource.OBJECT, info.owner());
-    // The client decides how long its body takes, and may have lost its grant meanwhile.
-    backend
-        .authorizer()
-        .authorize(request, Access.toTarget(request), bucket, requested.info(backend));
     if (!ReplicationHeader.isFromSite(request.headers())) {
       acls.requireUnblocked(acl, new BucketSettings(backend).current(request));
     }
-    var reply =
-        backend.submit(
-            new Command.SetGrants(
-                bucket.id(),
-                request.key(),
-                requested.selector(),
-                acl.grants(),
-                new Precondition.Matches(info.etag())));
-    if (reply instanceof Reply.ChangeVersion.PreconditionFailed) {
-      // The caller was authorized for an object that has been replaced.
-      throw S3Error.OPERATION_ABORTED.exception();
-    }
-    return S3Response.of(200, RequestedVersion.header(bucket, requested.changed(reply)));
+    // The ACL names the owner of this object, so it is not for another one that has replaced it.
+    var isSame = new Precondition.Matches(info.etag());
+    var version =
+        new AccessChange(backend, requested)
+            .commit(
+                request,
+                expected ->
+                    new Command.SetGrants(
+                        bucket.id(),
+                        request.key(),
+                        requested.selector(),
+                        acl.grants(),
+                        isSame,
+                        expected));
+    return S3Response.of(200, RequestedVersion.header(bucket, version));
   }
 }

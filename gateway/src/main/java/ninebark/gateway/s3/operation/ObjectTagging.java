@@ -34,23 +34,29 @@ record ObjectTagging(Backend backend) {
   S3Response put(S3Request request) throws IOException {
     var requested = RequestedVersion.of(request);
     var tags = ObjectTags.ofDocument(RequestDocument.required(request, backend));
-    var _ =
-        backend
-            .authorizer()
-            .authorize(ObjectTags.withTags(request, tags), Access.toTarget(request));
-    return setTags(requested, tags, 200);
+    var tested = ObjectTags.withTags(request, tags);
+    var _ = backend.authorizer().authorize(tested, Access.toTarget(request));
+    return setTags(tested, requested, tags, 200);
   }
 
   S3Response delete(S3Request request) throws IOException {
-    return setTags(RequestedVersion.of(request), List.of(), 204);
+    return setTags(request, RequestedVersion.of(request), List.of(), 204);
   }
 
-  private S3Response setTags(RequestedVersion requested, List<Tag> tags, int status)
+  private S3Response setTags(
+      S3Request request, RequestedVersion requested, List<Tag> tags, int status)
       throws IOException {
-    var request = requested.request();
-    var command =
-        new Command.SetTags(request.bucket().id(), request.key(), requested.selector(), tags);
-    var version = requested.changed(backend.submit(command));
+    var version =
+        new AccessChange(backend, requested)
+            .commit(
+                request,
+                expected ->
+                    new Command.SetTags(
+                        request.bucket().id(),
+                        request.key(),
+                        requested.selector(),
+                        tags,
+                        expected));
     return S3Response.of(status, RequestedVersion.header(request.bucket(), version));
   }
 }

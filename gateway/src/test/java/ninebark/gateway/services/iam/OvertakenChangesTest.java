@@ -9,18 +9,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.conformance.SignedHttp;
 import ninebark.gateway.conformance.SignedHttp.Response;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.services.minio.MinioApi;
+import ninebark.metadata.AccountId;
 import ninebark.metadata.Command;
 import ninebark.metadata.ForwardingIndex;
 import ninebark.metadata.Index;
+import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * A revocation at one gateway overtakes a change that another gateway has already authorized. A
@@ -40,6 +45,146 @@ class OvertakenChangesTest {
       }
       return index.submit(command);
     }
+  }
+
+  /** Runs a revocation just before the call to the index with a certain number. */
+  private static final class Interrupted implements ForwardingIndex {
+    private final Index index;
+    private final AtomicInteger callsLeft = new AtomicInteger();
+    private volatile Runnable revocation = () -> {};
+
+    Interrupted(Index index) {
+      this.index = index;
+    }
+
+    @Override
+    public Index index() {
+      return index;
+    }
+
+    @Override
+    public <R extends Reply> R submit(Command<R> command) throws IOException {
+      count();
+      return index.submit(command);
+    }
+
+    @Override
+    public <R> R query(Query<R> query) throws IOException {
+      count();
+      return index.query(query);
+    }
+
+    private void count() {
+      if (callsLeft.decrementAndGet() == 0) {
+        revocation.run();
+      }
+    }
+  }
+
+  /** Each setting that can give a user or another account the right to change this very setting. */
+  private enum Source {
+    BUCKET_POLICY("?policy", policy("s3:PutBucketPolicy", ""), policy("s3:GetObject", ""), ""),
+    BUCKET_ACL("?acl", acl(TestStore.OTHER), acl(TestStore.ROOT), ""),
+    BUCKET_TAG(
+        "?tagging",
+        tags("eve"),
+        tags("nobody"),
+        policy("s3:PutBucketTagging", "s3:BucketTag/editor")),
+    OBJECT_ACL("/o?acl", acl(TestStore.OTHER), acl(TestStore.ROOT), ""),
+    OBJECT_TAG(
+        "/o?tagging",
+        tags("eve"),
+        tags("nobody"),
+        policy("s3:PutObjectTagging", "s3:ExistingObjectTag/editor"));
+
+    final String target;
+    final String granting;
+    final String revoking;
+    final String policy;
+
+    Source(String target, String granting, String revoking, String policy) {
+      this.target = "/shared" + target;
+      this.granting = granting;
+      this.revoking = revoking;
+      this.policy = policy;
+    }
+
+    private static String policy(String action, String tag) {
+      return """
+          {"Statement": {"Effect": "Allow", "Principal": {"AWS": "EVE"}, "Action": "%s",
+           "Resource": ["arn:aws:s3:::shared", "arn:aws:s3:::shared/*"]%s}}"""
+          .formatted(
+              action,
+              tag.isEmpty()
+                  ? ""
+                  : ", \"Condition\": {\"StringEquals\": {\"" + tag + "\": \"eve\"}}");
+    }
+
+    private static String acl(AccountId grantee) {
+      return """
+          <AccessControlPolicy><Owner><ID>%s</ID></Owner><AccessControlList><Grant>
+          <Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="CanonicalUser">
+          <ID>%s</ID></Grantee><Permission>FULL_CONTROL</Permission>
+          </Grant></AccessControlList></AccessControlPolicy>"""
+          .formatted(TestStore.ROOT.value(), grantee.value());
+    }
+
+    private static String tags(String editor) {
+      return "<Tagging><TagSet><Tag><Key>editor</Key><Value>%s</Value></Tag></TagSet></Tagging>"
+          .formatted(editor);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void a_revocation_holds_at_whichever_step_of_a_change_it_arrives(Source source)
+      throws IOException {
+    try (var store = TestStore.start();
+        var iam = store.iam()) {
+      var arn = iam.createUser(r -> r.userName("eve")).user().arn();
+      var key = iam.createAccessKey(r -> r.userName("eve")).accessKey();
+      var granting = source.granting.replace("EVE", arn);
+      var index = new Interrupted(store.index);
+      var gateway = store.secondGateway(index);
+      try {
+        var owner = SignedHttp.root(store);
+        // An ACL can name only accounts.
+        var sender =
+            source.target.endsWith("acl")
+                ? SignedHttp.other(store)
+                : SignedHttp.as(store, key.accessKeyId(), key.secretAccessKey());
+        var eve = sender.at(gateway.address().getPort());
+        succeed(owner.put("/shared", "", "x-amz-object-ownership: ObjectWriter"));
+        succeed(owner.put("/shared/o", "x"));
+        if (!source.policy.isEmpty()) {
+          succeed(owner.put("/shared?policy", source.policy.replace("EVE", arn)));
+        }
+        if (source == Source.BUCKET_TAG) {
+          succeed(owner.put("/shared?abac", "<AbacStatus><Status>Enabled</Status></AbacStatus>"));
+        }
+        index.revocation =
+            () -> succeed(owner.put(source.target, source.revoking.replace("EVE", arn)));
+        for (int step = 1; ; step++) {
+          succeed(owner.put(source.target, granting));
+          index.callsLeft.set(step);
+          var overtaken = eve.put(source.target, granting);
+          if (index.callsLeft.getAndSet(0) > 0) {
+            succeed(overtaken);
+            assertThat(step).as("the calls of a change").isGreaterThan(2);
+            break;
+          }
+          assertThat(eve.put(source.target, granting).outcome())
+              .as("after a revocation before call %d", step)
+              .isEqualTo("403 AccessDenied");
+        }
+      } finally {
+        gateway.close(Duration.ZERO);
+      }
+    }
+  }
+
+  private static void succeed(Response response) {
+    assertThat(response.status()).as(response.text()).isIn(200, 204);
   }
 
   @Test
