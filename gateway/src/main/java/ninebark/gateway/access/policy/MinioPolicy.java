@@ -113,6 +113,7 @@ public final class MinioPolicy {
   private static final Set<String> FIELDS = Set.of("Sid", "Effect", "Action", "Resource");
 
   private static final Pattern VARIABLE = Pattern.compile("\\$\\{([^},:]+:[^},]+)");
+  private static final Pattern WHOLE_VARIABLE = Pattern.compile("\\$\\{[^}]*\\}?");
   private static final Pattern WHOLE_BUCKET = Pattern.compile("(arn:aws:s3:::[^/]+)/\\*+");
 
   private MinioPolicy() {}
@@ -150,7 +151,7 @@ public final class MinioPolicy {
   /**
    * Translates a policy.
    *
-   * @param missing takes the actions, condition keys and resources that have no effect here
+   * @param missing takes the actions, condition keys and resources that have no counterpart here
    */
   public static ObjectNode translate(JsonNode policy, Consumer<String> missing) {
     var translated = JsonNodeFactory.instance.objectNode();
@@ -244,7 +245,12 @@ public final class MinioPolicy {
     translated.forEach(to.putArray(actionField)::add);
 
     var resourceField = texts(from.path("NotResource")).isEmpty() ? "Resource" : "NotResource";
-    var resources = texts(from.path(resourceField));
+    // As with conditions, an unknown variable must not lift a restriction.
+    boolean restricts = isDeny == resourceField.equals("Resource");
+    var resources =
+        texts(from.path(resourceField)).stream()
+            .map(each -> restricts ? forAnyValue(each) : each)
+            .toList();
     // MinIO ignores the resources of actions on the server. It does not mix them with others; if a
     // policy does, the narrower right holds.
     Predicate<String> isAboutServer =
@@ -313,10 +319,17 @@ public final class MinioPolicy {
             || operator.contains("Not"));
   }
 
-  /** Returns true if each resource contains a variable without a value in this store. */
+  /** Returns a resource in which each variable without a value in this store matches any text. */
+  private static String forAnyValue(String resource) {
+    return Texts.replace(resource, WHOLE_VARIABLE, found -> hasKnownVariables(found) ? found : "*");
+  }
+
+  /** Returns true if a statement allows only resources with a variable that has no value here. */
   private static boolean isOnlyForOthers(JsonNode statement) {
     var resources = texts(statement.path("Resource"));
-    return !resources.isEmpty() && resources.stream().noneMatch(MinioPolicy::hasKnownVariables);
+    return !statement.path("Effect").asString("").equals("Deny")
+        && !resources.isEmpty()
+        && resources.stream().noneMatch(MinioPolicy::hasKnownVariables);
   }
 
   private static boolean hasKnownVariables(String resource) {

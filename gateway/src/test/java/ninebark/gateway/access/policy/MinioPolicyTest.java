@@ -95,7 +95,7 @@ class MinioPolicyTest {
           Allow | s3:*  | NotResource | arn:aws:s3:::home/${jwt:sub}/*
           Allow | kms:* | Resource    | arn:minio:kms:::mine
           """)
-  void a_resource_that_loses_its_effect_is_reported(
+  void a_resource_without_a_counterpart_is_reported(
       String effect, String action, String field, String resource) {
     var policy =
         "{'Statement': {'Effect': '%s', 'Action': '%s', '%s': '%s'}}"
@@ -104,6 +104,17 @@ class MinioPolicyTest {
     var _ = MinioPolicy.translate(JSON.readTree(policy.replace('\'', '"')), missing::add);
 
     assertThat(missing).containsExactly(resource);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Deny, Resource", "Allow, NotResource"})
+  void a_restriction_with_an_unknown_variable_holds_for_all_its_values(
+      String effect, String field) {
+    var statement =
+        "{'Effect':'%s','Action':['s3:PutObject'],'%s':['arn:aws:s3:::%s/${aws:username}']}";
+
+    assertThat(translated(statement.formatted(effect, field, "home-${jwt:sub}")))
+        .isEqualTo(statement.formatted(effect, field, "home-*"));
   }
 
   @Test
