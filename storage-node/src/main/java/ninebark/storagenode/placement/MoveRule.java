@@ -11,7 +11,8 @@ import ninebark.storagenode.StripeKind;
  * Decides whether a move leaves a group spread well enough. The group must survive as much as
  * before, or else as much as the {@link SpreadGoal} of its code. That goal is lower than the
  * present spread only by what groups survive by chance, or after the owner has agreed to a drain or
- * to less protection. So no step is weaker than both the start and the end of a change.
+ * to less protection. So no step survives fewer AZs than both the start and the end of a change. On
+ * its way to a goal for AZs, a group may in rare cases survive fewer machines or racks for a while.
  *
  * <p>During a drain, that holds only for codes that were chosen for the remaining disks.
  *
