@@ -165,6 +165,24 @@ class LateDrivesIT {
   }
 
   @Test
+  void a_second_server_with_another_data_folder_leaves_the_drives_of_the_first_alone()
+      throws Exception {
+    try (var store = start(withDrives(4, folder.resolve("data")))) {
+      put(store);
+      var other = folder.resolve("other");
+      var config = folder.resolve("store.yaml").toString();
+      try (var second =
+          launch(Options.PLAIN.with("--config", config, "--data", other.toString()))) {
+        Await.await(TIMEOUT, () -> !second.isAlive());
+        assertThat(second.log()).contains("is in use by another Ninebark process");
+      }
+      assertThat(other).doesNotExist();
+      put(store);
+      verify(store);
+    }
+  }
+
+  @Test
   void a_recovery_finds_the_root_key_that_was_set_aside() throws Exception {
     var data = folder.resolve("data");
     var options = Options.PLAIN.with("--data", data.toString());

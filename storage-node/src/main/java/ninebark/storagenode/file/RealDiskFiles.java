@@ -172,8 +172,7 @@ public final class RealDiskFiles implements DiskFiles {
       }
     }
     if (!isLocked) {
-      throw new FolderInUseException(
-          root + " is in use by another Ninebark process; stop that process first");
+      throw inUse();
     }
     var pin = PinnedFolder.pin(root);
     pinned = pin.path();
@@ -183,6 +182,24 @@ public final class RealDiskFiles implements DiskFiles {
       pin.close();
       channel.close();
     };
+  }
+
+  /** Fails if another process holds a {@linkplain #lock lock}. */
+  public void requireUnused(String name) throws FolderInUseException {
+    try (var channel = FileChannel.open(root.resolve(name), StandardOpenOption.READ)) {
+      if (channel.tryLock(0, Long.MAX_VALUE, /* shared= */ true) != null) {
+        return;
+      }
+    } catch (IOException | OverlappingFileLockException _) {
+      // The disk is new or faulty, or this process is still closing it after a restart.
+      return;
+    }
+    throw inUse();
+  }
+
+  private FolderInUseException inUse() {
+    return new FolderInUseException(
+        root + " is in use by another Ninebark process; stop that process first");
   }
 
   private FileChannel openLock(Path path) throws IOException {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -427,6 +428,16 @@ public final class LocalDisks implements Disks {
    */
   public static boolean wereUsed(Path dataFolder) throws IOException {
     return diskFolders(dataFolder).stream().anyMatch(LocalDisks::wasUsed);
+  }
+
+  /**
+   * Refuses disks that another process has opened, and changes nothing. A start writes to the
+   * mirrors of the index before it locks the disks, so their locks alone would come too late.
+   */
+  public static void requireUnused(Collection<Path> folders) throws FolderInUseException {
+    for (var folder : folders) {
+      new RealDiskFiles(folder).requireUnused(ShardStore.LOCK_FILE);
+    }
   }
 
   /** Returns true if the disk was ever opened, which creates its index. */

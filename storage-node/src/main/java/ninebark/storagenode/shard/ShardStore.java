@@ -56,7 +56,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   private static final long QUEUE_BYTES = 16L << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(ShardStore.class);
-  private static final String LOCK_FILE = "lock";
+  static final String LOCK_FILE = "lock";
 
   /** Limited so that the tombstones of one request fit into one commit. */
   private static final int KEYS_PER_ERASE = 500;

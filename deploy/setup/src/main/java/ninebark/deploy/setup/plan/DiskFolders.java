@@ -142,6 +142,7 @@ public final class DiskFolders {
               "disks: found one folder, expected several; for a single drive, name a folder on it in 'data'"));
     }
     var identities = identities(config);
+    LocalDisks.requireUnused(identities.keySet());
     if (identities.isEmpty() && !DataFolder.exists(config.data())) {
       DataDrive.requireListedMounts(
           Stream.concat(Stream.of(config.data()), config.disks().stream()).toList(),
@@ -153,7 +154,10 @@ public final class DiskFolders {
     var cluster = identities.values().stream().filter(_ -> isNew).map(DiskIdentity::cluster);
     var data = DataFolder.open(root, cluster.findFirst());
     try {
-      if (!config.disks().isEmpty()) {
+      if (config.disks().isEmpty()) {
+        // A copy of a data folder has the links to the drives of its original.
+        LocalDisks.requireUnused(responding(List.copyOf(links(data).keySet())));
+      } else {
         link(data, config, layout(config), identities);
       }
       boolean hasEnded = hasMembershipEnded(data.root(), identities.keySet());
