@@ -422,6 +422,7 @@ public final class RocksRowStore implements AutoCloseable {
   /** Flushes all rows written before this call, and perhaps some that are written during it. */
   public void flush() throws IOException {
     live.awaitEnd();
+    var _ = PinnedFolder.leaveCopy(Path.of(db.getName()));
     var position = stored;
     try (var options = new FlushOptions().setWaitForFlush(true);
         var _ = reserve.lendIfShort()) {

@@ -6,9 +6,11 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,6 +25,9 @@ import org.slf4j.LoggerFactory;
  * RocksDB and Ratis open files only by their paths, and a check before each write would leave a
  * race. So the folder gets a symbolic link {@code .pin-RANDOM} to itself, through which all paths
  * lead. The other file system lacks that link, so the kernel refuses each operation there.
+ *
+ * <p>A copy of a running store has the link too. Open files would still belong to the original, and
+ * new files to the copy, which damages both. So {@link #leaveCopy} deletes the link in a copy.
  *
  * <p>Invariant: a link lasts as long as the work that uses it, because a link that vanishes halfway
  * looks like lost files. So {@link #locate} gives out only the link of a locked folder, which ends
@@ -41,7 +46,7 @@ public final class PinnedFolder implements AutoCloseable {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
   /** The link of each pinned folder, by the absolute and by the real path of that folder. */
-  private static final Map<Path, Path> LINKS = new ConcurrentHashMap<>();
+  private static final Map<Path, Link> LINKS = new ConcurrentHashMap<>();
 
   private final Path path;
 
@@ -49,6 +54,29 @@ public final class PinnedFolder implements AutoCloseable {
   private final AtomicInteger holderCount = new AtomicInteger(1);
 
   private final boolean hasLink;
+
+  /** A link with its own inode and that of its folder. */
+  private record Link(Path path, Optional<Object> inode, Optional<Object> folderInode) {
+    static Link read(Path path) throws IOException {
+      return new Link(path, inodeOf(path, LinkOption.NOFOLLOW_LINKS), inodeOf(path));
+    }
+
+    private static Optional<Object> inodeOf(Path path, LinkOption... options) throws IOException {
+      return Optional.ofNullable(
+          Files.readAttributes(path, BasicFileAttributes.class, options).fileKey());
+    }
+
+    /** Both inodes must differ, because some FUSE file systems change one of them by themselves. */
+    boolean isInCopy() {
+      try {
+        var now = read(path);
+        return !now.inode.equals(inode) && !now.folderInode.equals(folderInode);
+      } catch (IOException _) {
+        // Then no write gets through the link either.
+        return false;
+      }
+    }
+  }
 
   private PinnedFolder(Path path, boolean hasLink) {
     this.path = path;
@@ -60,9 +88,9 @@ public final class PinnedFolder implements AutoCloseable {
     try {
       var names = Set.copyOf(List.of(folder.toAbsolutePath().normalize(), folder.toRealPath()));
       names.forEach(LINKS::remove);
-      var link = createLink(folder, folder);
+      var link = Link.read(createLink(folder, folder));
       names.forEach(name -> LINKS.put(name, link));
-      return new PinnedFolder(link, true);
+      return new PinnedFolder(link.path, true);
     } catch (IOException | UnsupportedOperationException failure) {
       LOG.debug("{}: cannot be pinned", folder, failure);
       return new PinnedFolder(folder, false);
@@ -116,14 +144,32 @@ public final class PinnedFolder implements AutoCloseable {
         above = above.getParent()) {
       var link = LINKS.get(above);
       if (link != null) {
-        return link.resolve(above.relativize(absolute));
+        return link.path.resolve(above.relativize(absolute));
       }
     }
     return file;
   }
 
-  /** Returns true if a path leads through a pinned folder that is now hidden or gone. */
+  /**
+   * Makes a path lead nowhere if a copy has taken the place of its pinned folder.
+   *
+   * @return true if it has found a copy
+   */
+  public static boolean leaveCopy(Path located) {
+    var copied =
+        LINKS.values().stream()
+            .filter(link -> located.startsWith(link.path) && link.isInCopy())
+            .findAny();
+    // A copy that refuses the deletion refuses other writes too.
+    copied.ifPresent(link -> link.path.toFile().delete());
+    return copied.isPresent();
+  }
+
+  /** Returns true if a path leads through a pinned folder that is now hidden, replaced or gone. */
   public static boolean isLost(Path located) {
+    if (leaveCopy(located)) {
+      return true;
+    }
     for (var above = located; above != null; above = above.getParent()) {
       if (isLink(above) && Files.notExists(above, LinkOption.NOFOLLOW_LINKS)) {
         return true;
@@ -153,7 +199,7 @@ public final class PinnedFolder implements AutoCloseable {
   @Override
   public void close() {
     if (holderCount.decrementAndGet() == 0 && hasLink) {
-      LINKS.values().removeIf(path::equals);
+      LINKS.values().removeIf(link -> link.path.equals(path));
       var thread = Thread.ofPlatform().daemon().name("unpin").start(() -> path.toFile().delete());
       try {
         var _ = thread.join(CLOSE_TIMEOUT);

@@ -56,11 +56,9 @@ public final class StalledDevices {
   public static void probe(Path folder) throws IOException {
     // Other folders than disks and indexes may have to stay empty.
     if (Files.exists(folder.resolve("identity"))) {
-      try (var file =
-          FileChannel.open(
-              PinnedFolder.locate(folder.resolve(PROBE_FILE)),
-              StandardOpenOption.CREATE,
-              StandardOpenOption.WRITE)) {
+      var path = PinnedFolder.locate(folder.resolve(PROBE_FILE));
+      var _ = PinnedFolder.leaveCopy(path);
+      try (var file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
         var _ = file.write(ByteBuffer.allocate(PROBE_BYTES));
         file.force(false);
       }

@@ -319,6 +319,7 @@ final class RocksShardIndex implements ShardIndex {
 
   @Override
   public void flush() throws IOException {
+    var _ = PinnedFolder.leaveCopy(folder);
     run(() -> database.flush(waiting));
   }
 

@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -323,6 +324,24 @@ class LocalDisksTest {
         folderOf(1).resolve(IdentityFormat.FILE));
     await(() -> disks.status(id(1)).fault().equals(java.util.Optional.of(DiskFault.CHANGED)));
     assertThat(disks.disk(id(1))).isEmpty();
+  }
+
+  @Test
+  void a_copy_of_a_running_disk_gets_no_table_of_the_original() throws Exception {
+    var copy = folder.resolve("copy");
+    try (var all = Files.walk(folderOf(1))) {
+      for (var file : all.toList()) {
+        Files.copy(file, copy.resolve(folderOf(1).relativize(file)), LinkOption.NOFOLLOW_LINKS);
+      }
+    }
+    put(1, 7);
+    var tables = copy.resolve("index").toFile().list();
+    Files.move(folderOf(1), folder.resolve("original"));
+    Files.move(copy, folderOf(1));
+
+    disks.close();
+
+    assertThat(folderOf(1).resolve("index").toFile().list()).containsExactlyInAnyOrder(tables);
   }
 
   @Test
