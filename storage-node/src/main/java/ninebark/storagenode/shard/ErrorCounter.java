@@ -17,6 +17,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DriveErrors;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PinnedFolder;
+import ninebark.storagenode.file.StalledDevices;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.shard.ErrorHistory.Kind;
 import org.slf4j.Logger;
@@ -145,13 +146,18 @@ final class ErrorCounter {
       if (file.isEmpty() || now.equals(saved) || (isEmpty && now.history.equals(saved.history))) {
         return;
       }
-      if (isEmpty) {
-        Files.deleteIfExists(PinnedFolder.locate(file.get()));
-        Folders.fsync(file.get().getParent());
-      } else {
-        Folders.write(file.get(), Base64.getEncoder().encodeToString(CODEC.encode(now)) + "\n");
-      }
-      saved = now;
+      // A data folder that hangs must not keep the disk open, because the next start needs it.
+      saved = StalledDevices.call(file.get(), () -> write(file.get(), now));
     }
+  }
+
+  private static Stored write(Path file, Stored counts) throws IOException {
+    if (counts.history.equals(ErrorHistory.NONE)) {
+      Files.deleteIfExists(PinnedFolder.locate(file));
+      Folders.fsync(file.getParent());
+    } else {
+      Folders.write(file, Base64.getEncoder().encodeToString(CODEC.encode(counts)) + "\n");
+    }
+    return counts;
   }
 }
