@@ -143,13 +143,12 @@ public final class IndexFolder implements AutoCloseable {
     if (!BadSectors.isUnreadable(folder.resolve("identity")) || !hasLog(folder)) {
       return Optional.empty();
     }
-    try (var entries = Files.list(folder.resolve("log"))) {
-      var groups =
-          entries.map(entry -> entry.getFileName().toString()).filter(GROUP::matches).toList();
-      return groups.size() == 1
-          ? Optional.of(UUID.fromString(groups.getFirst()))
-          : Optional.empty();
-    }
+    var groups =
+        Folders.list(folder.resolve("log")).stream()
+            .map(entry -> entry.getFileName().toString())
+            .filter(GROUP::matches)
+            .toList();
+    return groups.size() == 1 ? Optional.of(UUID.fromString(groups.getFirst())) : Optional.empty();
   }
 
   /** Returns true if a bad sector has cost a replica the record of its term and vote. */

@@ -30,10 +30,8 @@ public final class RestoredIndex {
         throw new IOException(path + ": already contains an index");
       }
       Files.move(rows, folder.rows());
-      try (var files = Files.newDirectoryStream(folder.rows())) {
-        for (var file : files) {
-          Folders.fsync(file);
-        }
+      for (var file : Folders.list(folder.rows())) {
+        Folders.fsync(file);
       }
       Folders.fsync(folder.rows());
       try (var store = RocksRowStore.open(folder.rows(), memory)) {

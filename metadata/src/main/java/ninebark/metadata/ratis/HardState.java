@@ -132,9 +132,7 @@ public final class HardState {
     if (!Files.notExists(copy) || !Files.exists(ratisFile) || Files.size(ratisFile) > 0) {
       return false;
     }
-    try (var segments = Files.newDirectoryStream(ratisFile.getParent(), "log_*")) {
-      return !segments.iterator().hasNext();
-    }
+    return Folders.list(ratisFile.getParent(), "log_*").isEmpty();
   }
 
   /**

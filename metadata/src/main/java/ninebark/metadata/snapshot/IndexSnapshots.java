@@ -631,9 +631,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   }
 
   private static List<Path> files(Path folder) throws IOException {
-    try (var files = Files.list(folder)) {
-      return files.filter(Files::isRegularFile).sorted().toList();
-    }
+    return Folders.list(folder).stream().filter(Files::isRegularFile).sorted().toList();
   }
 
   /** The files of one copy of the rows, which is in the working folder. */

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import ninebark.storagenode.failure.Failures;
 
 /** Operations on folders, and on small files in them. */
@@ -52,10 +54,24 @@ public final class Folders {
     return collect(Files.list(folder));
   }
 
+  /** Returns the entries of a folder whose names match a glob, in no particular order. */
+  public static List<Path> list(Path folder, String glob) throws IOException {
+    try (var entries = Files.newDirectoryStream(folder, glob)) {
+      return StreamSupport.stream(entries.spliterator(), false).toList();
+    } catch (DirectoryIteratorException unreadable) {
+      throw unreadable.getCause();
+    }
+  }
+
   /** Returns a folder and everything in it, with each folder before its entries. */
+  public static List<Path> walk(Path folder) throws IOException {
+    return walk(folder, Integer.MAX_VALUE);
+  }
+
+  /** Returns the same down to a depth, at which 1 means the entries of the folder itself. */
   @SuppressWarnings("StreamResourceLeak") // The method collect closes the stream.
-  private static List<Path> walk(Path folder) throws IOException {
-    return collect(Files.walk(folder));
+  public static List<Path> walk(Path folder, int depth) throws IOException {
+    return collect(Files.walk(folder, depth));
   }
 
   /**

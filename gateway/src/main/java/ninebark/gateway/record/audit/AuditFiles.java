@@ -74,11 +74,10 @@ public final class AuditFiles implements AutoCloseable {
 
   /** Returns the files in the order of their lines. */
   public static List<Path> list(Path folder) throws IOException {
-    try (var all = Files.list(folder)) {
-      return all.filter(file -> NAME.matcher(file.getFileName().toString()).matches())
-          .sorted()
-          .toList();
-    }
+    return Folders.list(folder).stream()
+        .filter(file -> NAME.matcher(file.getFileName().toString()).matches())
+        .sorted()
+        .toList();
   }
 
   /** Lines with their line breaks, the first one's number, and how many they are. */

@@ -87,10 +87,8 @@ final class PartitionFolders {
    */
   void clean() throws IOException {
     if (Files.exists(folder)) {
-      try (var unfinished = Files.newDirectoryStream(folder, "*.part")) {
-        for (var each : unfinished) {
-          Folders.delete(each);
-        }
+      for (var each : Folders.list(folder, "*.part")) {
+        Folders.delete(each);
       }
     }
     for (var group : list()) {
@@ -104,12 +102,10 @@ final class PartitionFolders {
   List<UUID> list() throws IOException {
     var groups = new ArrayList<UUID>();
     if (Files.exists(folder)) {
-      try (var partitions = Files.newDirectoryStream(folder)) {
-        for (var each : partitions) {
-          // A partition may be split just now.
-          if (!each.toString().endsWith(".part")) {
-            groups.add(UUID.fromString(each.getFileName().toString()));
-          }
+      for (var each : Folders.list(folder)) {
+        // A partition may be split just now.
+        if (!each.toString().endsWith(".part")) {
+          groups.add(UUID.fromString(each.getFileName().toString()));
         }
       }
     }
@@ -131,10 +127,8 @@ final class PartitionFolders {
     Folders.delete(part);
     try (var copy = IndexFolder.open(part, replica, group)) {
       rows.into(copy.rows());
-      try (var files = Files.newDirectoryStream(copy.rows())) {
-        for (var file : files) {
-          Folders.fsync(file);
-        }
+      for (var file : Folders.list(copy.rows())) {
+        Folders.fsync(file);
       }
       Folders.fsync(copy.rows());
     }

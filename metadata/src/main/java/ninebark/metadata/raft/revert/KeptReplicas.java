@@ -103,11 +103,10 @@ public record KeptReplicas(Path home) {
     if (Files.notExists(folder())) {
       return List.of();
     }
-    try (var all = Files.list(folder())) {
-      return all.filter(each -> Files.isDirectory(each) && !each.toString().endsWith(UNFINISHED))
-          .sorted()
-          .toList();
-    }
+    return Folders.list(folder()).stream()
+        .filter(each -> Files.isDirectory(each) && !each.toString().endsWith(UNFINISHED))
+        .sorted()
+        .toList();
   }
 
   /** Puts the store on hold, once for each kept replica. */

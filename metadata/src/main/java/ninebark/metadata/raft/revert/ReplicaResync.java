@@ -177,9 +177,7 @@ public final class ReplicaResync {
   static List<Path> dataFiles(IndexFolder folder) throws IOException {
     var all = new ArrayList<>(ReplicaRows.allPaths(folder));
     if (Files.isDirectory(folder.segments())) {
-      try (var files = Files.newDirectoryStream(folder.segments(), "{log_*,raft-meta.conf}")) {
-        files.forEach(all::add);
-      }
+      all.addAll(Folders.list(folder.segments(), "{log_*,raft-meta.conf}"));
     }
     all.add(CommitFile.path(folder.path()));
     return all;

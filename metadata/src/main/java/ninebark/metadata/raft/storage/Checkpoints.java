@@ -109,8 +109,8 @@ public final class Checkpoints implements StateMachineStorage {
   private synchronized List<FileInfo> retainAndList(AppliedPosition position) {
     keepUntilNanos.put(position, System.nanoTime() + RETENTION.toNanos());
     var files = new ArrayList<FileInfo>();
-    try (var found = Files.newDirectoryStream(folderOf(position))) {
-      for (var file : found) {
+    try {
+      for (var file : Folders.list(folderOf(position))) {
         files.add(new FileInfo(file.toAbsolutePath(), null));
       }
     } catch (IOException e) {
@@ -123,10 +123,8 @@ public final class Checkpoints implements StateMachineStorage {
   /** Returns the checkpoint in a received folder, without the digest files that Ratis adds. */
   public static Path in(Path received, AppliedPosition position) throws IOException {
     var checkpoint = received.resolve(nameOf(position));
-    try (var digests = Files.newDirectoryStream(checkpoint, "*.md5")) {
-      for (var digest : digests) {
-        Files.delete(digest);
-      }
+    for (var digest : Folders.list(checkpoint, "*.md5")) {
+      Files.delete(digest);
     }
     return checkpoint;
   }
@@ -134,13 +132,11 @@ public final class Checkpoints implements StateMachineStorage {
   private List<AppliedPosition> list() throws IOException {
     var found = new ArrayList<AppliedPosition>();
     if (Files.isDirectory(folder)) {
-      try (var checkpoints = Files.newDirectoryStream(folder)) {
-        for (var checkpoint : checkpoints) {
-          var name = NAME.matcher(checkpoint.getFileName().toString());
-          if (name.matches()) {
-            found.add(
-                new AppliedPosition(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))));
-          }
+      for (var checkpoint : Folders.list(folder)) {
+        var name = NAME.matcher(checkpoint.getFileName().toString());
+        if (name.matches()) {
+          found.add(
+              new AppliedPosition(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))));
         }
       }
     }

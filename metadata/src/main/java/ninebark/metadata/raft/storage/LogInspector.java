@@ -220,18 +220,16 @@ public final class LogInspector {
 
   private static List<Segment> segments(Path folder) throws IOException {
     var segments = new ArrayList<Segment>();
-    try (var files = Files.newDirectoryStream(folder)) {
-      for (var file : files) {
-        var match = SEGMENT.matcher(file.getFileName().toString());
-        if (match.matches()) {
-          segments.add(
-              match.group(1) != null
-                  ? new Segment(file, Long.parseLong(match.group(1)), OptionalLong.empty())
-                  : new Segment(
-                      file,
-                      Long.parseLong(match.group(2)),
-                      OptionalLong.of(Long.parseLong(match.group(3)))));
-        }
+    for (var file : Folders.list(folder)) {
+      var match = SEGMENT.matcher(file.getFileName().toString());
+      if (match.matches()) {
+        segments.add(
+            match.group(1) != null
+                ? new Segment(file, Long.parseLong(match.group(1)), OptionalLong.empty())
+                : new Segment(
+                    file,
+                    Long.parseLong(match.group(2)),
+                    OptionalLong.of(Long.parseLong(match.group(3)))));
       }
     }
     segments.sort(Comparator.comparingLong(Segment::first));

@@ -500,19 +500,17 @@ public final class ReplicaRows implements MirroredRows, AutoCloseable {
     boolean isUnchanged = true;
     long sum = 0;
     var seen = new HashMap<String, Long>();
-    try (var files = Files.newDirectoryStream(copy, "*.{sst,blob}")) {
-      for (var file : files) {
-        var name = file.getFileName().toString();
-        long crc64 = crc64(file);
-        sum += Files.size(file);
-        seen.put(name, crc64);
-        if (before.getOrDefault(name, crc64) != crc64) {
-          isUnchanged = false;
-          damage.add(
-              "index file "
-                  + folder.rows().resolve(name)
-                  + ": changed since the last inspection, although it is immutable");
-        }
+    for (var file : Folders.list(copy, "*.{sst,blob}")) {
+      var name = file.getFileName().toString();
+      long crc64 = crc64(file);
+      sum += Files.size(file);
+      seen.put(name, crc64);
+      if (before.getOrDefault(name, crc64) != crc64) {
+        isUnchanged = false;
+        damage.add(
+            "index file "
+                + folder.rows().resolve(name)
+                + ": changed since the last inspection, although it is immutable");
       }
     }
     if (isUnchanged) {

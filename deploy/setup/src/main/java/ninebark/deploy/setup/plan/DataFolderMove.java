@@ -84,9 +84,9 @@ public final class DataFolderMove {
 
   /** Returns all entries, parents first. Reading the lock file would release the lock. */
   private static List<Path> entries(Path root) throws IOException {
-    try (var entries = Files.walk(root)) {
-      return entries.filter(entry -> !entry.equals(root.resolve(DataFolder.LOCK))).toList();
-    }
+    return Folders.walk(root).stream()
+        .filter(entry -> !entry.equals(root.resolve(DataFolder.LOCK)))
+        .toList();
   }
 
   private static void copy(Path root, List<Path> entries, Path disk) throws IOException {

@@ -519,11 +519,13 @@ public final class DiskFolders {
           Comparator.comparing(Path::getParent)
               .thenComparingInt(link -> link.toString().length())
               .thenComparing(Path::toString);
-      try (var entries = Files.walk(data.disks(), 2)) {
-        for (var link : entries.filter(Files::isSymbolicLink).sorted(order).toList()) {
-          if (data.disks().equals(link.getParent().getParent())) {
-            links.put(Files.readSymbolicLink(link), link);
-          }
+      for (var link :
+          Folders.walk(data.disks(), 2).stream()
+              .filter(Files::isSymbolicLink)
+              .sorted(order)
+              .toList()) {
+        if (data.disks().equals(link.getParent().getParent())) {
+          links.put(Files.readSymbolicLink(link), link);
         }
       }
     }
@@ -648,12 +650,9 @@ public final class DiskFolders {
   }
 
   private static boolean hasOwnFolders(Path root) throws IOException {
-    try (var entries = Files.walk(root, 2)) {
-      return entries
-          .filter(one -> root.equals(one.getParent().getParent()) && !Files.isSymbolicLink(one))
-          .anyMatch(
-              one -> !PlatformFiles.contains(one) && !PlatformFiles.contains(one.getParent()));
-    }
+    return Folders.walk(root, 2).stream()
+        .filter(one -> root.equals(one.getParent().getParent()) && !Files.isSymbolicLink(one))
+        .anyMatch(one -> !PlatformFiles.contains(one) && !PlatformFiles.contains(one.getParent()));
   }
 
   private static void createLink(Path az, Path folder) throws IOException {

@@ -3,6 +3,7 @@ package ninebark.deploy.setup.plan;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +17,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.Drives;
+import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.units.Amounts;
 
@@ -89,12 +91,11 @@ public final class FirstFolder {
   }
 
   private static long shardBytes(Path root) throws IOException {
-    try (var files = Files.find(root, Integer.MAX_VALUE, (_, file) -> file.isRegularFile())) {
-      return files
-          .filter(file -> root.relativize(file).toString().contains("/containers/"))
-          .mapToLong(file -> file.toFile().length())
-          .sum();
-    }
+    return Folders.walk(root).stream()
+        .filter(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS))
+        .filter(file -> root.relativize(file).toString().contains("/containers/"))
+        .mapToLong(file -> file.toFile().length())
+        .sum();
   }
 
   /** Returns true if disks are joining from outside a data folder that so far had all disks. */
