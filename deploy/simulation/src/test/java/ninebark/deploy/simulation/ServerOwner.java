@@ -122,10 +122,15 @@ final class ServerOwner {
         () -> {
           var status = server.status();
           seen.add(status);
-          for (var finding : status.warnings()) {
+          // The clients fill their limited bucket on purpose.
+          var warnings =
+              status.warnings().stream()
+                  .filter(one -> !one.what().startsWith("bucket " + LimitedBucket.NAME + " uses"))
+                  .toList();
+          for (var finding : warnings) {
             follow(finding);
           }
-          return status.warnings().isEmpty() && !status.isRepairing()
+          return warnings.isEmpty() && !status.isRepairing()
               ? Optional.empty()
               : Optional.of(status.toString());
         });
