@@ -1025,15 +1025,17 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     }
     otherDeviceCount = otherCount;
     isMirrored = !mirrors.isEmpty() || !joining.isEmpty() || witnesses.isWriting();
-    if (!Files.isDirectory(checkpoints())) {
-      PinnedFolder.createDirectories(checkpoints());
-    }
-    for (var mirror : Stream.concat(mirrors.stream(), joining.stream()).toList()) {
-      mirror.copyBaseIfDue(rows, checkpoints().resolve(mirror.disk().toString()));
-    }
+    copyDueBases(rows);
     return (isStarting || mirrors.isEmpty()) && (!joining.isEmpty() || witnesses.isWriting())
         ? FIRST_POLL_INTERVAL
         : POLL_INTERVAL;
+  }
+
+  private void copyDueBases(MirroredRows rows) throws IOException {
+    PinnedFolder.createDirectories(checkpoints());
+    for (var mirror : Stream.concat(mirrors.stream(), joining.stream()).toList()) {
+      mirror.copyBaseIfDue(rows, checkpoints().resolve(mirror.disk().toString()));
+    }
   }
 
   /**
