@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Runs the {@link FleetModel}, and shows that it finds the planner's bugs of release 0.4.0. */
 @Tag("gate")
 class FleetModelTest {
-  private static final int GATE_SEED_COUNT = 4;
+  private static final int GATE_SEED_COUNT = 6;
   private static final int STEP_COUNT = 12;
   private static final int GATE_MACHINES = 24;
 
