@@ -59,29 +59,7 @@ record BucketVersioning(Backend backend) {
     if (hasMfaDelete) {
       refuseLifecycle(bucket);
     }
-    // MinIO's extensions.
-    boolean excludes =
-        !document.all("ExcludedPrefixes").isEmpty()
-            || isOn(document, "ExcludeFolders")
-            || isOn(document, "PurgeOnDelete");
-    if (excludes) {
-      throw S3Error.NOT_IMPLEMENTED.because(
-          "Versioning applies to all objects of a bucket: ExcludedPrefixes, ExcludeFolders and"
-              + " PurgeOnDelete are not implemented.");
-    }
-    var status =
-        document
-            .optional("Status")
-            .orElseThrow(
-                () ->
-                    S3Error.ILLEGAL_VERSIONING_CONFIGURATION.because(
-                        "The Versioning element must be specified"));
-    var versioning =
-        switch (status) {
-          case "Enabled" -> Versioning.ENABLED;
-          case "Suspended" -> Versioning.SUSPENDED;
-          default -> throw S3Error.MALFORMED_XML.exception();
-        };
+    var versioning = requestedState(document);
     // In this order, an interruption leaves MFA delete enabled.
     if (hasMfaDelete && !hadMfaDelete) {
       settings.replace(
@@ -103,6 +81,31 @@ record BucketVersioning(Backend backend) {
       settings.replace(request, MfaDelete.KIND.name(), Optional.empty(), _ -> {});
     }
     return S3Response.ok();
+  }
+
+  private static Versioning requestedState(XmlElement document) {
+    // MinIO's extensions.
+    boolean excludes =
+        !document.all("ExcludedPrefixes").isEmpty()
+            || isOn(document, "ExcludeFolders")
+            || isOn(document, "PurgeOnDelete");
+    if (excludes) {
+      throw S3Error.NOT_IMPLEMENTED.because(
+          "Versioning applies to all objects of a bucket: ExcludedPrefixes, ExcludeFolders and"
+              + " PurgeOnDelete are not implemented.");
+    }
+    var status =
+        document
+            .optional("Status")
+            .orElseThrow(
+                () ->
+                    S3Error.ILLEGAL_VERSIONING_CONFIGURATION.because(
+                        "The Versioning element must be specified"));
+    return switch (status) {
+      case "Enabled" -> Versioning.ENABLED;
+      case "Suspended" -> Versioning.SUSPENDED;
+      default -> throw S3Error.MALFORMED_XML.exception();
+    };
   }
 
   static boolean hasMfaDelete(Bucket bucket) {
