@@ -442,9 +442,13 @@ public final class RocksRowStore implements AutoCloseable {
   public void shrink(long spareBytes) throws IOException {
     try (var _ = reserve.lendIfShort()) {
       flush();
-      blobs.shrink(spareBytes, shrinking);
-    } catch (RocksDBException e) {
-      throw failure("cannot reclaim the space of deleted rows", e);
+      var _ =
+          call(
+              "cannot reclaim the space of deleted rows",
+              () -> {
+                blobs.shrink(spareBytes, shrinking);
+                return blobs;
+              });
     }
   }
 
