@@ -126,8 +126,9 @@ public final class RootKeys {
   public synchronized void add(Version version) {
     var all = new ArrayList<>(versions);
     all.add(version);
-    versions = List.copyOf(all);
+    // In this order, nobody who sees the new version takes it for saved.
     isSaved = false;
+    versions = List.copyOf(all);
     try {
       storage.save(versions);
       isSaved = true;

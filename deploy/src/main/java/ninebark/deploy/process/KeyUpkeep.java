@@ -126,7 +126,7 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
   private void followBackup(Map<String, String> rows) throws IOException {
     copiedVersionCount = Integer.parseInt(rows.getOrDefault(COPIED, "0"));
     int count = versionCount();
-    if (copiedVersionCount < count && !data.rootKey.isInEnvironment() && isCopied(count)) {
+    if (copiedVersionCount < count && !data.rootKey.isInEnvironment() && data.isRootKeySaved()) {
       Reports.update(
           data.index,
           reports -> {
@@ -137,13 +137,6 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
     }
     if (!hasBackup() && (roundCount++ % ROUNDS_PER_SEARCH == 0 || data.index.activity().isIdle())) {
       isBackupDue = holdsDataAfterSetup();
-    }
-  }
-
-  /** The note beside the key describes its file, which lacks a new version until that is saved. */
-  private boolean isCopied(int count) {
-    synchronized (data.rootKeys) {
-      return count == versionCount() && data.rootKeys.save() && data.isRootKeySaved();
     }
   }
 

@@ -294,7 +294,7 @@ final class StoreData {
 
   boolean isRootKeySaved() {
     try {
-      return rootKey.hasBackup();
+      return rootKey.hasBackup(rootKeys);
     } catch (IOException unreadable) {
       return false;
     }

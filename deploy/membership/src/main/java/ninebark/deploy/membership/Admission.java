@@ -287,7 +287,7 @@ public record Admission(StoreKeys keys, Optional<Gateway> gateway) {
         keys.versions().versions().stream()
             .map(version -> HexFormat.of().formatHex(version.key()))
             .toList(),
-        keys.place().hasBackup(),
+        keys.place().hasBackup(keys.versions()),
         root.accessKey(),
         root.secretKey(),
         Optional.empty());

@@ -240,11 +240,16 @@ public record RootKey(Map<String, String> environment, Path file, Optional<KeySe
     return new RootKeys(copy.toString(), parse(Files.readString(copy), copy.toString()), _ -> {});
   }
 
-  /** Returns true if the key was copied elsewhere, or comes from elsewhere. */
-  public boolean hasBackup() throws IOException {
-    return isInEnvironment()
-        || (Files.exists(note())
-            && Files.readString(note()).equals(digest(PrivateFile.read(file))));
+  /**
+   * Returns true if all versions that were in use before this call were copied elsewhere, or come
+   * from elsewhere.
+   */
+  public boolean hasBackup(RootKeys inUse) throws IOException {
+    // The note describes the file, which lacks a new version until that is saved.
+    return inUse.save()
+        && (isInEnvironment()
+            || (Files.exists(note())
+                && Files.readString(note()).equals(digest(PrivateFile.read(file)))));
   }
 
   private Path note() {

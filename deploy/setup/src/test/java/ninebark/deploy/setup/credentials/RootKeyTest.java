@@ -78,7 +78,7 @@ class RootKeyTest {
   @Test
   void a_copy_counts_until_the_key_changes() throws Exception {
     var keys = obtain();
-    assertThat(rootKey.hasBackup()).isFalse();
+    assertThat(rootKey.hasBackup(keys)).isFalse();
     var disk = Files.createDirectories(file.resolveSibling("d1/containers")).getParent();
     Files.createFile(disk.resolve("identity"));
     assertThatThrownBy(() -> rootKey.backUp(disk.resolve("copy")))
@@ -86,11 +86,23 @@ class RootKeyTest {
     var copy = file.resolveSibling("copy");
     rootKey.backUp(copy);
     assertThat(copy).hasSameTextualContentAs(file);
-    assertThat(rootKey.hasBackup()).isTrue();
+    assertThat(rootKey.hasBackup(keys)).isTrue();
     rootKey.backUp(copy);
     keys.add(RootKeys.Version.random());
-    assertThat(rootKey.hasBackup()).isFalse();
+    assertThat(rootKey.hasBackup(keys)).isFalse();
     assertThatThrownBy(() -> rootKey.backUp(copy)).hasMessageContaining("found another file");
+  }
+
+  @Test
+  void a_copy_does_not_count_for_a_new_version_that_has_not_reached_the_file() throws Exception {
+    var keys = obtain();
+    rootKey.backUp(file.resolveSibling("copy"));
+    Files.createDirectories(file.resolveSibling(RootKey.FILE + ".new/obstacle"));
+
+    keys.add(RootKeys.Version.random());
+
+    assertThat(file).hasSameTextualContentAs(file.resolveSibling("copy"));
+    assertThat(rootKey.hasBackup(keys)).isFalse();
   }
 
   @Test
