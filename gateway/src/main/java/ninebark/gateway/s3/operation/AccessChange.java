@@ -39,12 +39,14 @@ record AccessChange(Backend backend, RequestedVersion requested) {
     var bucket = tested.bucket();
     boolean canExpect = backend.query(new Query.ReadFeatureLevel()) >= AccessAttributes.LEVEL;
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      var seen = AccessAttributes.NONE;
-      if (backend.query(new Query.HeadObject(bucket.id(), tested.key(), requested.selector()))
-          instanceof Query.Lookup.Hit<ObjectInfo>(var info)) {
-        backend.authorizer().authorize(tested, Access.toTarget(tested), bucket, info);
-        seen = new AccessAttributes(info.tags(), info.grants());
+      var lookup =
+          backend.query(new Query.HeadObject(bucket.id(), tested.key(), requested.selector()));
+      if (lookup instanceof Query.Lookup.DeleteMarker<ObjectInfo>(var version, var _)) {
+        throw requested.deleteMarker(version);
       }
+      var info = requested.found(lookup);
+      backend.authorizer().authorize(tested, Access.toTarget(tested), bucket, info);
+      var seen = new AccessAttributes(info.tags(), info.grants());
       var reply = backend.submit(command.apply(Optional.of(seen).filter(_ -> canExpect)));
       if (!(reply instanceof Reply.ChangeVersion.PreconditionFailed(var condition))) {
         return requested.changed(reply);

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,11 +48,11 @@ class OvertakenChangesTest {
     }
   }
 
-  /** Runs a revocation just before the call to the index with a certain number. */
+  /** Runs one step of a revocation before each call to the index, from a certain call on. */
   private static final class Interrupted implements ForwardingIndex {
     private final Index index;
     private final AtomicInteger callsLeft = new AtomicInteger();
-    private volatile Runnable revocation = () -> {};
+    private final Queue<Runnable> steps = new ConcurrentLinkedQueue<>();
 
     Interrupted(Index index) {
       this.index = index;
@@ -75,9 +76,13 @@ class OvertakenChangesTest {
     }
 
     private void count() {
-      if (callsLeft.decrementAndGet() == 0) {
-        revocation.run();
+      if (callsLeft.decrementAndGet() <= 0) {
+        runStep();
       }
+    }
+
+    private synchronized void runStep() {
+      Optional.ofNullable(steps.poll()).ifPresent(Runnable::run);
     }
   }
 
@@ -95,6 +100,12 @@ class OvertakenChangesTest {
         "/o?tagging",
         tags("eve"),
         tags("nobody"),
+        policy("s3:PutObjectTagging", "s3:ExistingObjectTag/editor")),
+    /** Its owner deletes the object, and uploads it again without tags. */
+    TAG_OF_REPLACED_OBJECT(
+        "/o?tagging",
+        tags("eve"),
+        "",
         policy("s3:PutObjectTagging", "s3:ExistingObjectTag/editor"));
 
     final String target;
@@ -162,13 +173,21 @@ class OvertakenChangesTest {
         if (source == Source.BUCKET_TAG) {
           succeed(owner.put("/shared?abac", "<AbacStatus><Status>Enabled</Status></AbacStatus>"));
         }
-        index.revocation =
-            () -> succeed(owner.put(source.target, source.revoking.replace("EVE", arn)));
+        List<Runnable> revocation =
+            source == Source.TAG_OF_REPLACED_OBJECT
+                ? List.of(
+                    () -> succeed(owner.send("DELETE", "/shared/o", new byte[0])),
+                    () -> succeed(owner.put("/shared/o", "x")))
+                : List.of(
+                    () -> succeed(owner.put(source.target, source.revoking.replace("EVE", arn))));
         for (int step = 1; ; step++) {
           succeed(owner.put(source.target, granting));
           index.callsLeft.set(step);
+          index.steps.addAll(revocation);
           var overtaken = eve.put(source.target, granting);
-          if (index.callsLeft.getAndSet(0) > 0) {
+          boolean isPastLastCall = index.callsLeft.get() > 0;
+          revocation.forEach(_ -> index.runStep());
+          if (isPastLastCall) {
             succeed(overtaken);
             assertThat(step).as("the calls of a change").isGreaterThan(2);
             break;
