@@ -60,7 +60,7 @@ public sealed interface ServerProcess extends AutoCloseable permits Store, Backe
               resources);
       // A process that has started keeps the reserve itself, so only a failure ends this loan.
       var loan = IndexFolder.reserve(place.folder().index()).lendAll();
-      try {
+      try (var _ = place.folder().diskLocks()) {
         return place instanceof StorePlace.InCluster inCluster
                 && !inCluster.member().self().has(ProcessRole.GATEWAY)
             ? new BackendProcess(inputs, inCluster, panic)

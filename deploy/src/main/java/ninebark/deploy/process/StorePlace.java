@@ -50,7 +50,8 @@ sealed interface StorePlace {
     var membership = Joining.run(opened, config, growing.options(), environment);
     var folder =
         membership.isPresent()
-            ? new DataFolder(opened.root(), opened.lock(), membership.get().keys().cluster())
+            ? new DataFolder(
+                opened.root(), opened.lock(), opened.diskLocks(), membership.get().keys().cluster())
             : opened;
     var server =
         resources.add(

@@ -42,8 +42,8 @@ public final class FileBlocks {
   private static final Map<Integer, String> NO_SPACE =
       Map.of(28, "No space left on device", 122, "Disk quota exceeded");
 
-  private static final Linker.Option WITH_ERRNO = Linker.Option.captureCallState("errno");
-  private static final VarHandle ERRNO =
+  static final Linker.Option WITH_ERRNO = Linker.Option.captureCallState("errno");
+  static final VarHandle ERRNO =
       Linker.Option.captureStateLayout().varHandle(MemoryLayout.PathElement.groupElement("errno"));
 
   private static final Optional<MethodHandle> OPEN =

@@ -172,7 +172,7 @@ public final class RealDiskFiles implements DiskFiles {
       }
     }
     if (!isLocked) {
-      throw inUse();
+      throw new FolderInUseException(root);
     }
     var pin = PinnedFolder.pin(root);
     pinned = pin.path();
@@ -194,12 +194,7 @@ public final class RealDiskFiles implements DiskFiles {
       // The disk is new or faulty, or this process is still closing it after a restart.
       return;
     }
-    throw inUse();
-  }
-
-  private FolderInUseException inUse() {
-    return new FolderInUseException(
-        root + " is in use by another Ninebark process; stop that process first");
+    throw new FolderInUseException(root);
   }
 
   private FileChannel openLock(Path path) throws IOException {

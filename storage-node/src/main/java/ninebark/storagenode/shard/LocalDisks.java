@@ -43,6 +43,7 @@ import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.FolderInUseException;
+import ninebark.storagenode.file.FolderLocks;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.PlatformFiles;
@@ -431,11 +432,17 @@ public final class LocalDisks implements Disks {
   }
 
   /**
-   * Refuses disks that another process has opened, and changes nothing. A start writes to the
-   * mirrors of the index before it locks the disks, so their locks alone would come too late.
+   * Locks the folders of disks for a start or a recovery, and changes nothing. A start writes to
+   * the mirrors of the index before it opens the disks, so the locks of the shard stores would come
+   * too late. These locks should end when the disks are open, because they keep the drives from
+   * being unmounted.
+   *
+   * @throws FolderInUseException if another process has locked or opened one of them
    */
-  public static void requireUnused(Collection<Path> folders) throws FolderInUseException {
-    for (var folder : folders) {
+  public static void lock(Collection<Path> folders, FolderLocks locks) throws FolderInUseException {
+    // In the same order, one of two simultaneous starts gets all the disks.
+    for (var folder : folders.stream().sorted().toList()) {
+      locks.add(folder);
       new RealDiskFiles(folder).requireUnused(ShardStore.LOCK_FILE);
     }
   }

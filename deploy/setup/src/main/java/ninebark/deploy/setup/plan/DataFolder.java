@@ -25,6 +25,7 @@ import ninebark.metadata.raft.replica.OldIndexCheck;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.BadSectorException;
 import ninebark.storagenode.file.BadSectors;
+import ninebark.storagenode.file.FolderLocks;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.PlatformFiles;
@@ -40,8 +41,12 @@ import org.slf4j.LoggerFactory;
  * <p>Its file {@code FORMAT} has two lines of text, {@code ninebark data folder, format 6} and
  * {@code cluster UUID}. A folder of another format is refused before anything else is read. The
  * file {@code LOCK} is locked while a process runs; its content has no meaning.
+ *
+ * @param diskLocks the {@linkplain LocalDisks#lock locks of a start} on the disks, which end at the
+ *     latest when this folder is closed
  */
-public record DataFolder(Path root, Channel lock, UUID cluster) implements AutoCloseable {
+public record DataFolder(Path root, Channel lock, FolderLocks diskLocks, UUID cluster)
+    implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DataFolder.class);
 
   static final String FORMAT = "ninebark data folder, format 6";
@@ -120,6 +125,7 @@ public record DataFolder(Path root, Channel lock, UUID cluster) implements AutoC
       return new DataFolder(
           root,
           lockFile.equals(LOCK) ? new PinnedLock(lock, PinnedFolder.pin(root)) : lock,
+          new FolderLocks(),
           cluster);
     } catch (IOException | RuntimeException refused) {
       lock.close();
@@ -356,6 +362,7 @@ public record DataFolder(Path root, Channel lock, UUID cluster) implements AutoC
 
   @Override
   public void close() throws IOException {
+    diskLocks.close();
     lock.close();
   }
 }

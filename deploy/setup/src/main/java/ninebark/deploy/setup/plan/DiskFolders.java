@@ -30,6 +30,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Drives;
+import ninebark.storagenode.file.FolderLocks;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PlatformFiles;
 import ninebark.storagenode.file.Shortage;
@@ -142,7 +143,20 @@ public final class DiskFolders {
               "disks: found one folder, expected several; for a single drive, name a folder on it in 'data'"));
     }
     var identities = identities(config);
-    LocalDisks.requireUnused(identities.keySet());
+    var locks = new FolderLocks();
+    try {
+      LocalDisks.lock(identities.keySet(), locks);
+      var data = open(config, identities, locks);
+      return new DataFolder(data.root(), data.lock(), locks, data.cluster());
+    } catch (IOException | ConfigException | RuntimeException failure) {
+      locks.close();
+      throw failure;
+    }
+  }
+
+  private static DataFolder open(
+      NinebarkConfig config, Map<Path, DiskIdentity> identities, FolderLocks locks)
+      throws IOException, ConfigException {
     if (identities.isEmpty() && !DataFolder.exists(config.data())) {
       DataDrive.requireListedMounts(
           Stream.concat(Stream.of(config.data()), config.disks().stream()).toList(),
@@ -156,7 +170,7 @@ public final class DiskFolders {
     try {
       if (config.disks().isEmpty()) {
         // A copy of a data folder has the links to the drives of its original.
-        LocalDisks.requireUnused(responding(List.copyOf(links(data).keySet())));
+        LocalDisks.lock(responding(List.copyOf(links(data).keySet())), locks);
       } else {
         link(data, config, layout(config), identities);
       }

@@ -43,13 +43,7 @@ class ListedDisksTest {
 
   /** Returns the folders of the disks that a start creates. */
   private List<Path> start() throws Exception {
-    var config =
-        NinebarkConfig.DEFAULT.at(
-            Optional.of(folder.resolve("data")),
-            listed,
-            Optional.empty(),
-            Optional.empty(),
-            List.of());
+    var config = config("data");
     try (var data = DiskFolders.open(config)) {
       var disks = new ListedDisks(data, config, DiskFolders.layout(config));
       var added = known.isEmpty() ? disks.createAll() : disks.createNew(known);
@@ -60,6 +54,25 @@ class ListedDisksTest {
       }
       return folders;
     }
+  }
+
+  private NinebarkConfig config(String dataFolder) {
+    return NinebarkConfig.DEFAULT.at(
+        Optional.of(folder.resolve(dataFolder)),
+        listed,
+        Optional.empty(),
+        Optional.empty(),
+        List.of());
+  }
+
+  @Test
+  void a_start_keeps_other_starts_from_its_disks_even_before_it_has_opened_them() throws Exception {
+    try (var _ = DiskFolders.open(config("data"))) {
+      assertThatThrownBy(() -> DiskFolders.open(config("other")))
+          .hasMessageContaining("is in use by another Ninebark process");
+      assertThat(folder.resolve("other")).doesNotExist();
+    }
+    assertThat(start()).isEmpty();
   }
 
   private Path remove(int number) {
