@@ -18,6 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.deploy.failing.Fault.Layout;
@@ -39,6 +40,8 @@ public final class Sweep {
    * A cluster counts as so many scenarios, because its members time out on an overloaded machine.
    */
   private static final int CLUSTER_WEIGHT = Math.min(5, THREADS);
+
+  private static final int ERROR_LINES = 3;
 
   private final Semaphore capacity = new Semaphore(THREADS, true);
   private final Path root;
@@ -165,8 +168,8 @@ public final class Sweep {
         failedCount.incrementAndGet();
         failure.printStackTrace(log);
         System.out.printf(
-            "FAILED %s: %s%nThe log is %s. Replay: ./ninebark test 'FailingFilesTest#chosen*' '-Dninebark.faults=%1$s'%n",
-            scenario, failure, file);
+            "FAILED %s: %s%n%s%nThe log is %s. Replay: ./ninebark test 'FailingFilesTest#chosen*' '-Dninebark.faults=%1$s'%n",
+            scenario, firstError(file), failure, file);
         return List.of();
       }
     } finally {
@@ -174,6 +177,15 @@ public final class Sweep {
       capacity.release(weight);
       saveRemaining();
     }
+  }
+
+  /** Returns the first error of a log with its exceptions, because CI may not keep that file. */
+  private static String firstError(Path log) throws IOException {
+    return Files.readAllLines(log).stream()
+        .dropWhile(line -> !line.contains(": ERROR "))
+        .filter(line -> !line.startsWith("\t"))
+        .limit(ERROR_LINES)
+        .collect(Collectors.joining("\n"));
   }
 
   /**
