@@ -139,6 +139,24 @@ class ChangeFeedTest {
     }
   }
 
+  @Test
+  void a_new_consumer_begins_after_the_changes_that_precede_it_in_the_same_entry() {
+    var bucket = bucket(Versioning.OFF);
+    consumers(bucket, "old");
+
+    index.submitAll(
+        List.<Command<Reply>>of(
+            widen(put(bucket, "key", 1)),
+            widen(new Command.SetNotifications(bucket, "configuration", Set.of("old", "new")))));
+
+    assertThat(feed().orElseThrow().positions()).isEqualTo(Map.of("old", 0L, "new", 1L));
+  }
+
+  @SuppressWarnings("unchecked") // Commands with different replies share an entry.
+  private static Command<Reply> widen(Command<?> command) {
+    return (Command<Reply>) command;
+  }
+
   /** Lets consumers read changes; some crash before they save what they have received. */
   private void consume(BucketId bucket, Random random, Map<String, List<Change>> received) {
     for (var position : feed().orElseThrow().positions().entrySet()) {

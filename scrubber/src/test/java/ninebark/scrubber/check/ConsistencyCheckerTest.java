@@ -11,9 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Command;
+import ninebark.metadata.ForwardingIndex;
+import ninebark.metadata.Index;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Listing;
 import ninebark.metadata.ObjectKey;
@@ -198,6 +201,45 @@ class ConsistencyCheckerTest {
     assertThat(store.put("late", List.of(orphan))).isFalse();
     store.raiseGcWatermark(Duration.ofDays(-1_000));
     assertThat(store.put("late", List.of(orphan))).isFalse();
+  }
+
+  @Test
+  void only_a_stripe_that_is_both_unreferenced_and_in_the_future_gets_a_new_date()
+      throws Exception {
+    var uncommitted = store.write();
+    var referenced = writtenByClockThatWasAhead();
+    assertThat(store.put("key", List.of(referenced))).isTrue();
+    var orphan = writtenByClockThatWasAhead();
+    var ids = Stream.of(uncommitted, referenced, orphan).map(one -> one.key().stripe()).toList();
+
+    checkAfter(Duration.ofHours(1));
+
+    long checked = store.now.toEpochMilli();
+    assertThat(store.index.query(new Query.FindStripesCreatedSince(ids, checked)))
+        .containsExactlyInAnyOrder(ids.get(1), ids.get(2));
+    assertThat(store.index.query(new Query.FindStripesCreatedSince(ids, checked + 1)))
+        .containsExactly(ids.get(1));
+  }
+
+  @Test
+  void a_stripe_is_neither_garbage_nor_an_orphan_while_the_index_does_not_respond() {
+    var stripe = store.write().key();
+    var lookup =
+        new StripeReferenceLookup(
+            new ForwardingIndex() {
+              @Override
+              public Index index() {
+                return store.index;
+              }
+
+              @Override
+              public <R> R query(Query<R> query) throws IOException {
+                throw new IOException("offline");
+              }
+            });
+
+    assertThat(lookup.isGarbage(stripe)).isFalse();
+    assertThat(lookup.stateOf(stripe)).isEqualTo(StripeReferenceState.UNKNOWN);
   }
 
   @Test
