@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchIOException;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -166,6 +167,50 @@ class ReclaimerTest {
     assertHoldsOnly(BYTES, live.stream().mapToInt(number -> number).toArray());
   }
 
+  /** On a hard disk, each header would cost a seek. */
+  @Test
+  void an_erasure_does_not_read_the_headers_of_the_other_shards_in_its_container()
+      throws IOException {
+    var maintenance = Thread.currentThread();
+    var counts = new ArrayList<Integer>();
+    for (int shardCount : List.of(3, 100)) {
+      var count = new AtomicInteger();
+      storeInLargeContainers(shardCount, 50_000);
+      openOn(() -> count.addAndGet(Thread.currentThread().equals(maintenance) ? 1 : 0));
+      erase(1);
+      count.set(0);
+      disk.reclaim();
+      counts.add(count.get());
+      assertThat(disk.count("ninebark.disk.reclaimed.bytes")).isBetween(40_000.0, 50_000.0);
+      disk.store.close();
+    }
+    assertThat(counts.getLast()).isEqualTo(counts.getFirst()).isPositive();
+  }
+
+  private void storeInLargeContainers(int count, int bytes) throws IOException {
+    var sizes = new ShardStoreConfig.Internal(16 << 20, 16 << 10, 256 << 10, 8 << 20, 1);
+    disk = new SimulatedDisk(1, new ShardStoreConfig(0, Optional.empty(), false, sizes));
+    for (int number = 0; number < count; number++) {
+      disk.put(number, bytes);
+    }
+  }
+
+  @Test
+  void without_holes_the_open_container_is_copied_in_steps_that_let_uploads_pass()
+      throws IOException {
+    int bytes = 1 << 20;
+    storeInLargeContainers(14, bytes);
+    disk.files.setPunchesHoles(false);
+    erase(IntStream.range(6, 14).toArray());
+
+    disk.reclaimSteps(1);
+    assertThat(disk.index.container(1).orElseThrow().liveBytes() / bytes).isEqualTo(2);
+
+    disk.reclaim();
+    assertThat(disk.store.containers()).containsExactly(2);
+    assertHoldsOnly(bytes, 0, 1, 2, 3, 4, 5);
+  }
+
   /** A start reads all rows. */
   @Test
   void a_row_forgets_the_tombstones_whose_shards_are_gone() throws IOException {
@@ -210,6 +255,16 @@ class ReclaimerTest {
         disk.crashAndOpen(true);
         assertHoldsOnly(firstBytes, 0, 2);
       }
+      var header =
+          ContainerScan.readHeader(
+              new SalvagedFile(
+                  disk.files.open(FIRST),
+                  1,
+                  new DeviceMonitor(disk.files, Duration.ZERO, System::nanoTime, disk.errors)),
+              new LogPosition(1, DiskFile.PAGE_BYTES - distance));
+      assertThat(header.map(RecordFormat.Header::record))
+          .as("the finished filler")
+          .containsInstanceOf(ContainerRecord.Filler.class);
     }
   }
 
@@ -506,6 +561,7 @@ class ReclaimerTest {
     }
     disk.reclaim();
     assertThat(disk.index.isMarkedDamaged).isTrue();
+    assertThat(disk.count("ninebark.disk.damaged")).as("although it was retried").isOne();
     disk.loseIndexAndOpen();
     assertThat(disk.get(2, 0, BYTES)).isEqualTo(content(2, BYTES));
   }
