@@ -70,18 +70,18 @@ public final class ReplicaHistory {
 
   /** Returns true if this replica certainly does not have a committed entry. */
   boolean lacks(Commit commit, RaftLog log) throws IOException {
-    long index = commit.entry().index();
     var now = applied;
-    return index > last(log).getIndex()
-        || (index <= now.index && now.outline.contradicts(commit))
-        || entry(index, log).filter(own -> !commit.entry().matches(own)).isPresent();
+    return commit.entry().index() > last(log).getIndex()
+        || now.outline.contradicts(commit, now.index, index -> entry(index, log).map(EntryId::of));
   }
 
   /** Returns true if the log has a different entry with the same term and index. */
   boolean conflictsWith(LogEntryProto sent, RaftLog log) throws IOException {
     return sent.getIndex() < log.getNextIndex()
         && entry(sent.getIndex(), log)
-            .filter(own -> own.getTerm() == sent.getTerm() && !EntryId.of(own).matches(sent))
+            .filter(
+                own ->
+                    own.getTerm() == sent.getTerm() && !EntryId.of(own).matches(EntryId.of(sent)))
             .isPresent();
   }
 

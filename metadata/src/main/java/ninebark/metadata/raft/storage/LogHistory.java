@@ -1,5 +1,6 @@
 package ninebark.metadata.raft.storage;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -56,14 +57,18 @@ public record LogHistory(List<EntryId> anchors) {
       return position.index();
     }
 
-    public boolean matches(LogEntryProto entry) {
-      var found = of(entry);
+    public boolean matches(EntryId found) {
       return checksum.isEmpty() ? position.equals(found.position) : equals(found);
     }
   }
 
   /** A committed entry, with the newest anchor up to it. */
   public record Commit(EntryId entry, Optional<EntryId> anchor) {}
+
+  /** The entries that a log still has. */
+  public interface Entries {
+    Optional<EntryId> at(long index) throws IOException;
+  }
 
   public static LogHistory of(Rows rows) {
     return rows.get(Family.SYSTEM, RowKeys.HISTORY)
@@ -92,9 +97,31 @@ public record LogHistory(List<EntryId> anchors) {
         anchors.reversed().stream().filter(each -> each.index() <= entry.index()).findFirst());
   }
 
-  /** Returns true if a commit is of a different log. The rows must have reached its index. */
-  public boolean contradicts(Commit commit) {
-    var own = commitOf(commit.entry).anchor;
-    return own.isPresent() && !own.equals(commit.anchor);
+  /**
+   * Returns true if a commit is of a different log.
+   *
+   * @param appliedIndex the last entry that this outline has seen
+   * @param log the entries of the same replica, of which those after that index must be present
+   */
+  public boolean contradicts(Commit commit, long appliedIndex, Entries log) throws IOException {
+    if (log.at(commit.entry.index()).filter(own -> !commit.entry.matches(own)).isPresent()) {
+      return true;
+    }
+    if (commit.entry.index() <= appliedIndex) {
+      return hasOtherAnchor(commit.entry, commit.anchor);
+    }
+    // An entry without a checksum matches any entry that a second leader of its term has written.
+    if (commit.anchor.isEmpty()) {
+      return false;
+    }
+    var anchor = commit.anchor.get();
+    return anchor.index() <= appliedIndex
+        ? hasOtherAnchor(anchor, commit.anchor)
+        : log.at(anchor.index()).filter(own -> !own.equals(anchor)).isPresent();
+  }
+
+  private boolean hasOtherAnchor(EntryId entry, Optional<EntryId> expected) {
+    var own = commitOf(entry).anchor;
+    return own.isPresent() && !own.equals(expected);
   }
 }
