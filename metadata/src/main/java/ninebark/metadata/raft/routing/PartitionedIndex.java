@@ -497,7 +497,22 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   private void updateCopies(BucketId id) throws IOException {
     if (!isBehind(readNext(first), id)) {
       sendToPartitions(copyOf(id, current(id)));
+      var _ = confirmCopies(id);
     }
+  }
+
+  /**
+   * Must follow each copy of a bucket that was sent. A partition does not remember deleted buckets,
+   * so a copy that was overtaken by the deletion would let it accept objects that nobody can read.
+   *
+   * @return false if the bucket does not exist any more, whose copies are then removed
+   */
+  boolean confirmCopies(BucketId id) throws IOException {
+    if (current(id).isPresent()) {
+      return true;
+    }
+    sendToPartitions(copyOf(id, Optional.empty()));
+    return false;
   }
 
   /**
@@ -873,10 +888,11 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       var _ = first.submitHere(List.of(new Command.DeleteDocument(id, DocumentName.CLOSING)));
       bucket = current(id);
     }
-    if (!partition.equals(first)) {
-      var _ = partition.submitHere(List.of(copyOf(id, bucket)));
+    if (partition.equals(first)) {
+      return bucket.isPresent();
     }
-    return bucket.isPresent();
+    var _ = partition.submitHere(List.of(copyOf(id, bucket)));
+    return bucket.isPresent() && confirmCopies(id);
   }
 
   /**

@@ -71,6 +71,9 @@ final class QuotaRounds {
         return Optional.empty();
       }
       var excess = deal(limited.get(), needy, refused.more(), attempt == 1);
+      if (refused.holder() instanceof Quota.Holder.OfBucket(var id) && !index.confirmCopies(id)) {
+        return Optional.empty();
+      }
       if (excess.isEmpty()) {
         lastGrants.put(needy, new Grant(refused.holder(), grantCount.incrementAndGet()));
       }

@@ -79,6 +79,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Random requests to an index that is split again and again, compared with one that is never split.
@@ -1419,6 +1420,32 @@ class PartitionedIndexTest {
 
     assertThat(run.split.submit(new Command.DeleteBucket(bucket.id())))
         .isInstanceOf(Reply.DeleteBucket.NotEmpty.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"upload", "setting", "quota"})
+  void a_late_copy_of_its_settings_lets_no_deleted_bucket_accept_objects(String sender)
+      throws Exception {
+    var run = new Run(1);
+    var second = run.partitions.get(run.splitAt(run.buckets.getLast(), 4));
+    var bucket = RaftIndexTest.bucket(run.split, "later").id();
+    if (sender.equals("quota")) {
+      run.split.submit(
+          new Command.SetQuota(bucket, new Quota(Optional.of(1000L), Optional.of(1000L))));
+    }
+    second.meanwhile.put(
+        Command.CopyBucket.class,
+        () ->
+            assertThat(run.gateway().submit(new Command.DeleteBucket(bucket)))
+                .isInstanceOf(Reply.DeleteBucket.Deleted.class));
+    if (sender.equals("setting")) {
+      run.split.submit(new Command.SetVersioning(bucket, Versioning.ENABLED));
+    }
+
+    assertThat(run.split.submit(run.striped(bucket, 9, "STANDARD")))
+        .isInstanceOf(Reply.PutObject.NoSuchBucket.class);
+    assertThat(second.meanwhile).isEmpty();
+    assertThat(PartitionState.bucket(second.rows, bucket)).isEmpty();
   }
 
   @Test
