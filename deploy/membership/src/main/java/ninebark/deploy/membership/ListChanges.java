@@ -175,24 +175,43 @@ public record ListChanges(
     }
   }
 
-  /** The replica leaves first: its vote may be needed for that, and is refused afterwards. */
-  private Optional<String> removeMember(Machine machine) throws IOException {
-    for (var row : PartitionList.read(changes.index(), SplitLimits.DEFAULT).partitions()) {
+  /**
+   * Names a partition that would have no majority without a machine. A machine that was just
+   * removed still votes in the other partitions until they have moved, and responds until it is
+   * locked out. So only the replicas count that are still voters of the root partition.
+   */
+  static Optional<String> obstacleInPartitions(
+      List<PartitionList.Row> partitions, Set<String> rootVoters, String leaver) {
+    for (var row : partitions) {
       var group = row.use().voters();
-      long others = group.responsive().stream().filter(id -> !id.equals(machine.name())).count();
+      long others =
+          group.responsive().stream()
+              .filter(
+                  id -> group.all().contains(id) && rootVoters.contains(id) && !id.equals(leaver))
+              .count();
       if (row.number() != 0 && others <= group.all().size() / 2) {
         return Optional.of(
-            "partition %1$d of the index has no majority without %2$s. Start the offline machines, or if only one machine is to remain, run 'ninebark index merge %1$d'"
-                .formatted(row.number(), machine.name()));
+            "partition %1$d of the index has no majority without %2$s. Start the offline machines, or wait until 'ninebark index partitions' shows no removed machine. If only one machine is to remain, run 'ninebark index merge %1$d'"
+                .formatted(row.number(), leaver));
       }
     }
+    return Optional.empty();
+  }
+
+  /** The replica leaves first: its vote may be needed for that, and is refused afterwards. */
+  private Optional<String> removeMember(Machine machine) throws IOException {
     try (var replicas = member.identity().replicas().voters()) {
       var voters = VoterUpkeep.voters(replicas);
+      var partitions = PartitionList.read(changes.index(), SplitLimits.DEFAULT).partitions();
+      var obstacle = obstacleInPartitions(partitions, voters, machine.name());
+      if (obstacle.isPresent()) {
+        return obstacle;
+      }
       if (voters.equals(Set.of(machine.name())) && member.self().has(ProcessRole.INDEX)) {
         // In a single AZ, the successor of the only voter does not vote yet.
         replicas.replace(machine.name(), member.self().replica());
       } else if (voters.contains(machine.name())) {
-        replicas.remove(machine.name());
+        replicas.removeFrom(voters, machine.name());
       }
     }
     Maintenance.forget(changes.index(), machine.name());

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import ninebark.metadata.ClockReadings;
 import ninebark.metadata.Partition;
@@ -200,17 +201,32 @@ public final class IndexVoters implements AutoCloseable {
    * @throws IOException if it cannot be reached, the group is full, or too few voters respond
    */
   public void add(IndexPeer joiner) throws IOException {
-    change(Optional.of(joiner), Optional.empty());
+    change(currentVoters(), Optional.of(joiner), Optional.empty());
   }
 
   /** Removes a replica, which may already be offline. Its folder cannot be used again. */
   public void remove(String leaver) throws IOException {
-    change(Optional.empty(), Optional.of(leaver));
+    change(currentVoters(), Optional.empty(), Optional.of(leaver));
+  }
+
+  /**
+   * Removes a replica, but only from these voters, on which the caller has based its decision.
+   *
+   * @throws IOException if the index has other voters by now
+   */
+  public void removeFrom(Set<String> voters, String leaver) throws IOException {
+    var current = currentVoters();
+    if (!voters.equals(Set.copyOf(names(current)))) {
+      throw new IOException(
+          "the replicas of the index have just changed to %s; repeat the command"
+              .formatted(names(current)));
+    }
+    change(current, Optional.empty(), Optional.of(leaver));
   }
 
   /** Replaces a replica by one that was started as a joining voter: adds, and then removes. */
   public void replace(String leaver, IndexPeer joiner) throws IOException {
-    change(Optional.of(joiner), Optional.of(leaver));
+    change(currentVoters(), Optional.of(joiner), Optional.of(leaver));
   }
 
   /** Returns true if a voter avoids leading, or does not respond. */
@@ -316,9 +332,12 @@ public final class IndexVoters implements AutoCloseable {
     }
   }
 
-  private void change(Optional<IndexPeer> joiner, Optional<String> leaver) throws IOException {
-    var info = leaderInfo(BUSY_TIMEOUT);
-    var current = List.copyOf(info.getGroup().getPeers());
+  private List<RaftPeer> currentVoters() throws IOException {
+    return List.copyOf(leaderInfo(BUSY_TIMEOUT).getGroup().getPeers());
+  }
+
+  private void change(List<RaftPeer> current, Optional<IndexPeer> joiner, Optional<String> leaver)
+      throws IOException {
     var target = new ArrayList<>(current);
     if (leaver.isPresent()) {
       var id = RaftPeerId.valueOf(leaver.get());

@@ -549,7 +549,9 @@ public class IndexVotersTest {
         var present = now.stream().filter(id -> !id.equals(offline)).toList();
         assertThatThrownBy(() -> voters.remove(present.getFirst()))
             .hasMessageContaining("is no majority");
-        voters.remove(offline);
+        assertThatThrownBy(() -> voters.removeFrom(Set.of("r1", "r2", "r3"), offline))
+            .hasMessageContaining("have just changed");
+        voters.removeFrom(Set.copyOf(now), offline);
         assertThatThrownBy(() -> voters.remove("r9")).hasMessageContaining("unknown replica r9");
         assertThatThrownBy(() -> voters.add(group.group.peer(present.getFirst())))
             .hasMessageContaining("is already a voter");
