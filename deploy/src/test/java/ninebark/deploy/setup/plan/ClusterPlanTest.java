@@ -22,7 +22,10 @@ import ninebark.metadata.Ledger;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.fixture.PlannedStore;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.planner.GroupBytes;
@@ -118,16 +121,7 @@ class ClusterPlanTest {
     var disks = ClusterPlan.imaginaryDisks(DiskFolders.layout(config));
     var map = ClusterPlan.first(CLUSTER, disks.subList(0, 8), config);
     var grown = PlannedStore.planned(Relocation.add(map, disks));
-    var totals =
-        new Ledger.Totals(
-            map.groups().stream()
-                .map(group -> new Ledger.GroupTotal(group.id(), 1, 1, 1L << 30, 0, 0))
-                .toList(),
-            List.of());
-    var index =
-        (Index)
-            Proxy.newProxyInstance(
-                Index.class.getClassLoader(), new Class<?>[] {Index.class}, (_, _, _) -> totals);
+    var index = storing(map.groups(), 1L << 30);
     var planning = new Planning(index, config, StorePlanner.Kind.SERVER);
 
     var next = planning.plan(map, grown);
@@ -137,6 +131,70 @@ class ClusterPlanTest {
     assertThat(planning.plan(next, next).codes()).as("after a restart").isEqualTo(map.codes());
     assertThat(planning.planner().offer(next)).isPresent();
     assertThat(Addition.of(planning, map, grown).preview().reencodedBytes()).isZero();
+  }
+
+  private static Index storing(List<PlacementGroup> groups, long bytesPerGroup) {
+    var totals =
+        new Ledger.Totals(
+            groups.stream()
+                .map(group -> new Ledger.GroupTotal(group.id(), 1, 1, bytesPerGroup, 0, 0))
+                .toList(),
+            List.of());
+    return (Index)
+        Proxy.newProxyInstance(
+            Index.class.getClassLoader(), new Class<?>[] {Index.class}, (_, _, _) -> totals);
+  }
+
+  /** Six drives of 1 TB get RS(3,3) by themselves. */
+  @ParameterizedTest
+  @CsvSource({
+    "null,      'RS(2,4)', 2500, false",
+    "'RS(4,2)', 'RS(2,4)', 2500, false",
+    "'RS(4,2)', null,      3500, false",
+    "'RS(4,2)', null,      2500, true",
+    "null,      'RS(2,4)', 1500, true",
+    "'RS(4,2)', 'RS(4,2)', 3900, true",
+    "null,      'RS(4,2)', 2900, true"
+  })
+  void a_changed_scheme_is_refused_if_the_stored_data_would_not_fit(
+      String earlier, String later, long gigabytes, boolean fits) throws Exception {
+    var disks =
+        IntStream.range(0, 6)
+            .mapToObj(
+                disk ->
+                    new DiskLocation(
+                            new DiskId(new UUID(0, disk)), "n" + disk, "n" + disk, "az-" + disk, 1)
+                        .withDrive(
+                            new Drive(
+                                "/mnt/d" + disk,
+                                "",
+                                "",
+                                "drive-" + disk,
+                                DeviceClass.HDD,
+                                1_000_000_000_000L)))
+            .toList();
+    var setting = "classes: {STANDARD: {scheme: %s, survives-azs-count: 0}}";
+    var first = ConfigFile.read(write(setting.formatted(quoted(earlier))));
+    var config = ConfigFile.read(write(setting.formatted(quoted(later))));
+    for (var kind : List.of(StorePlanner.Kind.SERVER, StorePlanner.Kind.CLUSTER)) {
+      var planner = new StorePlanner(first.planner(), kind);
+      var map = planner.first(CLUSTER, disks);
+      var used = map.groups(planner.shape(map).standard().longTerm());
+      var planning =
+          new Planning(storing(used, gigabytes * 1_000_000_000 / used.size()), config, kind);
+
+      if (fits) {
+        var next = planning.plan(map, map);
+        assertThat(planning.planner().shape(next).tolerance()).isPresent();
+      } else {
+        assertThatThrownBy(() -> planning.plan(map, map), "%s", kind)
+            .hasMessageContainingAll("classes.STANDARD.scheme", "would have room for only");
+      }
+    }
+  }
+
+  private static String quoted(String scheme) {
+    return scheme.equals("null") ? scheme : "'" + scheme + "'";
   }
 
   @Test

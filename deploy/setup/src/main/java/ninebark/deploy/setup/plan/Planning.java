@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.erasure.Scheme;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.storagenode.ChosenCodes;
@@ -14,6 +16,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.planner.GroupBytes;
+import ninebark.storagenode.planner.StorageClassConfig;
 import ninebark.storagenode.planner.StorePlanner;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +59,9 @@ public record Planning(
    * Returns the map that follows {@code before}, but not with codes that have no room for the
    * stored data. The ledger is read only while disks or codes change, because it needs all
    * partitions of the index.
+   *
+   * @throws ConfigException also if the data would not fit because the scheme of STANDARD was set,
+   *     changed or removed
    */
   public ClusterMap plan(ClusterMap before, ClusterMap changed)
       throws IOException, ConfigException {
@@ -66,6 +72,7 @@ public record Planning(
             before,
             changed,
             StorePlanner.changesDisks(before, changed) || isDraining ? stored() : GroupBytes.NONE);
+    requireRoomForSetting(before, planned);
     if (planned.codes().map(ChosenCodes::byClass).equals(before.codes().map(ChosenCodes::byClass))
         || !planned.retiringDisks().isEmpty()) {
       return planned;
@@ -78,5 +85,50 @@ public record Planning(
     var shortage = shape.shortage(stored());
     shortage.ifPresent(reason -> LOG.warn("the codes stay as they are: {}", reason));
     return shortage.isEmpty() ? planned : planner.keepCodes(before, changed);
+  }
+
+  /**
+   * A changed scheme takes effect without a preview, and the earlier codes cannot stay in its
+   * place. So the re-encoding would fill the drives until uploads fail.
+   */
+  private void requireRoomForSetting(ClusterMap before, ClusterMap planned)
+      throws IOException, ConfigException {
+    if (!changesScheme(before) || !planned.retiringDisks().isEmpty()) {
+      return;
+    }
+    var shape = planner().shape(planned);
+    var scheme = shape.standard().longTerm().scheme();
+    var stored = stored();
+    long shardBytes =
+        before.groups().stream()
+            .mapToLong(group -> withParity(stored.in(Stream.of(group)), group.scheme()))
+            .sum();
+    // A cheaper code is welcome, however full the store is.
+    var shortage =
+        shape.shortage(stored).filter(_ -> withParity(stored.total(), scheme) > shardBytes);
+    if (shortage.isPresent()) {
+      throw new ConfigException(
+          "configuration of storage classes",
+          List.of(
+              "classes.STANDARD.scheme: %s. Until then, start with the earlier setting"
+                  .formatted(shortage.get())));
+    }
+  }
+
+  /** The map records the codes of a class only while its configuration names no scheme. */
+  private boolean changesScheme(ClusterMap map) {
+    var name = StorageClassConfig.STANDARD;
+    var configured = config.classes().get(name).scheme();
+    return map.codes()
+            .filter(codes -> codes.byClass().containsKey(name) == configured.isPresent())
+            .isPresent()
+        || configured
+            .filter(
+                scheme -> map.groups().stream().noneMatch(group -> group.scheme().equals(scheme)))
+            .isPresent();
+  }
+
+  private static long withParity(long bytes, Scheme scheme) {
+    return bytes / scheme.k() * scheme.n();
   }
 }
