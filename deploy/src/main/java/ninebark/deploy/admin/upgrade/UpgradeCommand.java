@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminOptions;
+import ninebark.gateway.services.admin.AdminJson;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -29,18 +31,17 @@ public final class UpgradeCommand implements Callable<Integer> {
 
   @Command(name = "status", description = "Show whether the upgrade is finished.")
   int status(@Mixin AdminOptions server) throws IOException, InterruptedException {
-    return print(server, to -> to.query(UpgradeEndpoints.STATUS, Map.of()));
+    return server.print(
+        to -> to.query(UpgradeEndpoints.STATUS, Map.of()), UpgradeView.class, UpgradeView::text);
   }
 
   @Command(
       name = "finish",
       description = "Use the new features. The previous release can then no longer return.")
   int finish(@Mixin AdminOptions server) throws IOException, InterruptedException {
-    return print(server, to -> to.command(UpgradeEndpoints.FINISH, Map.of()));
-  }
-
-  private static int print(AdminOptions server, AdminOptions.Request request)
-      throws IOException, InterruptedException {
-    return server.print(request, UpgradeView.class, UpgradeView::text);
+    var response = server.send(to -> to.command(UpgradeEndpoints.FINISH, Map.of()));
+    var upgrade = AdminJson.read(response, UpgradeView.class);
+    server.print(server.json() ? response : upgrade.text());
+    return upgrade.isFinished() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
   }
 }

@@ -9,8 +9,12 @@ record UpgradeView(String release, long levelInUse, long newLevel, Optional<Stri
     return new UpgradeView(release, upgrade.levelInUse(), upgrade.newLevel(), upgrade.obstacle());
   }
 
+  boolean isFinished() {
+    return levelInUse >= newLevel;
+  }
+
   String text() {
-    if (levelInUse >= newLevel) {
+    if (isFinished()) {
       return "All features of release %s are in use (feature level %d). No upgrade is in progress.%n"
           .formatted(release, levelInUse);
     }
