@@ -498,7 +498,7 @@ public enum FindingText {
   MAINTENANCE(
       Level.OK,
       Category.NONE,
-      "the maintenance of {AZ az-2} lasts for another {2 h}, and pauses rebalancing, but nothing is missing there now",
+      "the maintenance of {AZ az-2} lasts for another {2 h}, and pauses rebalancing and drains, but nothing is missing there now",
       "when your work is done: 'ninebark node maintenance end {--az az-2}'",
       PUBLIC,
       PUBLIC),
