@@ -154,6 +154,8 @@ class ClusterPlanTest {
     "'RS(4,2)', null,      2500, true",
     "null,      'RS(2,4)', 1500, true",
     "'RS(4,2)', 'RS(4,2)', 3900, true",
+    "null,      'RS(3,3)', 2900, true",
+    "'RS(3,3)', null,      2900, true",
     "null,      'RS(4,2)', 2900, true"
   })
   void a_changed_scheme_is_refused_if_the_stored_data_would_not_fit(

@@ -99,13 +99,15 @@ public record Planning(
     var shape = planner().shape(planned);
     var scheme = shape.standard().longTerm().scheme();
     var stored = stored();
-    long shardBytes =
+    // A code that is no more expensive is welcome, however full the store is.
+    double addedBytes =
         before.groups().stream()
-            .mapToLong(group -> withParity(stored.in(Stream.of(group)), group.scheme()))
+            .mapToDouble(
+                group ->
+                    (double) stored.in(Stream.of(group))
+                        * (overhead(scheme) - overhead(group.scheme())))
             .sum();
-    // A cheaper code is welcome, however full the store is.
-    var shortage =
-        shape.shortage(stored).filter(_ -> withParity(stored.total(), scheme) > shardBytes);
+    var shortage = shape.shortage(stored).filter(_ -> addedBytes > 0);
     if (shortage.isPresent()) {
       throw new ConfigException(
           "configuration of storage classes",
@@ -128,7 +130,7 @@ public record Planning(
             .isPresent();
   }
 
-  private static long withParity(long bytes, Scheme scheme) {
-    return bytes / scheme.k() * scheme.n();
+  private static double overhead(Scheme scheme) {
+    return (double) scheme.n() / scheme.k();
   }
 }
