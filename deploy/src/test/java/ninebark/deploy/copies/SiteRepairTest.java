@@ -1,5 +1,6 @@
 package ninebark.deploy.copies;
 
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -196,6 +197,30 @@ class SiteRepairTest {
 
     awaitEqual();
     assertThat(second.versions()).hasSize(2).noneMatch(version -> version.startsWith("deleted"));
+  }
+
+  @Test
+  void both_sites_warn_of_a_new_bucket_that_cannot_be_replicated_until_it_is_left_out()
+      throws Exception {
+    second.s3.createBucket(r -> r.bucket("again"));
+    second.s3.putBucketTagging(
+        r -> r.bucket("again").tagging(t -> t.tagSet(Tag.builder().key("a").value("b").build())));
+    awaitEqual();
+    second.awaitStatus(EQUAL);
+
+    first.s3.createBucket(r -> r.bucket("again"));
+
+    first.awaitStatus("settings of its own");
+    assertThat(first.replicate("status")).containsPattern("again: .*settings of its own");
+    for (var site : List.of(first, second)) {
+      site.awaitStatus("the target may lack versions");
+    }
+    assertThat(second.replicate("status")).doesNotContain("have arrived");
+
+    assertThat(first.replicate("stop", "--buckets", "again")).startsWith("0 ");
+
+    awaitEqual();
+    Await.await(TIMEOUT, () -> !first.status().contains("again"));
   }
 
   private static String recover(String... arguments) {

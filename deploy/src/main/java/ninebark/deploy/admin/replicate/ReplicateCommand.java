@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.replicate;
 
+import java.util.stream.Stream;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -202,12 +203,17 @@ public final class ReplicateCommand extends CommandGroup {
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     var endpoint = to.isPresent() ? StoreAddress.parse("--to", to.get()).endpoint() + "" : "";
-    var copied = state(server).replicated();
+    var state = state(server);
+    var copied = state.replicated();
     if (copied.buckets().isEmpty()) {
       print(copied.text());
       return ExitCode.OK;
     }
-    var names = copied.buckets().stream().map(ReplicationView.Row::bucket).distinct().toList();
+    var names =
+        Stream.concat(state.refused().stream(), copied.buckets().stream())
+            .map(ReplicationView.Row::bucket)
+            .distinct()
+            .toList();
     for (var bucket : select(buckets, names)) {
       var _ =
           server.send(

@@ -159,17 +159,16 @@ public record ReplicateEndpoints(
                 verification.flatMap(Verification::equalAt).map(this::ageSeconds)));
       }
     }
-    if (rows.isEmpty()) {
+    var running = rows.stream().flatMap(row -> row.target().stream()).toList();
+    var refusal =
+        state.failures().stream()
+            .filter(each -> each.bucket().equals(name) && !running.contains(each.consumer()))
+            .map(ChangeSender.Failure::reason)
+            .findFirst();
+    if (rows.isEmpty() || refusal.isPresent()) {
       rows.add(
           new ReplicationView.Row(
-              name,
-              Optional.empty(),
-              Optional.of(0L),
-              0,
-              0,
-              Optional.empty(),
-              false,
-              Optional.empty()));
+              name, Optional.empty(), Optional.of(0L), 0, 0, refusal, false, Optional.empty()));
     }
     return rows;
   }

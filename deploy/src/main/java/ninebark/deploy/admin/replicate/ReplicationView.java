@@ -82,7 +82,7 @@ record ReplicationView(
    *     resync
    * @param delaySeconds age of the oldest of them
    * @param refused versions that cannot be replicated
-   * @param failure why replication fails, if it does
+   * @param failure why replication fails, or why it cannot start
    * @param isCompared true if the target is a bucket of a second site
    * @param verifiedSeconds age of the last verified equality; empty if there is none
    */
@@ -122,6 +122,13 @@ record ReplicationView(
         omitted);
   }
 
+  /** Returns the buckets that a site should get, but whose replication cannot start. */
+  List<Row> refused() {
+    return buckets.stream()
+        .filter(row -> row.target().isEmpty() && row.failure().isPresent())
+        .toList();
+  }
+
   String text() {
     var copied = replicated().buckets();
     var received = arrivals.stream().map(Arrival::text).collect(Collectors.joining());
@@ -150,7 +157,15 @@ record ReplicationView(
             ? ""
             : "\nNot replicated: "
                 + others
-                + (users.isEmpty() ? "" : ". New ones will be within seconds")
-                + ". 'ninebark replicate start' replicates them too.\n");
+                + (users.isEmpty() || !refused().isEmpty()
+                    ? ""
+                    : ". New ones will be within seconds")
+                + ". 'ninebark replicate start' replicates them too.\n")
+        + refused().stream()
+            .map(
+                row ->
+                    "bucket %s: cannot be replicated: %s\n"
+                        .formatted(row.bucket(), row.failure().orElseThrow()))
+            .collect(Collectors.joining());
   }
 }

@@ -40,6 +40,7 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
   private final ReplicationTargets targets;
   private final Replication replication;
   private final IdentityReplication identities;
+  private final RefusedBuckets refused;
   private final InstantSource clock;
   private final BackgroundLoop loop =
       new BackgroundLoop("list of second sites", Cost.CONSTANT, INTERVAL, this::run);
@@ -58,6 +59,7 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
       ReplicationTargets targets,
       Replication replication,
       IdentityReplication identities,
+      RefusedBuckets refused,
       InstantSource clock,
       MeterRegistry meters) {
     this.index = index;
@@ -67,6 +69,7 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
     this.targets = targets;
     this.replication = replication;
     this.identities = identities;
+    this.refused = refused;
     this.clock = clock;
     register(
         meters,
@@ -117,9 +120,12 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
     loop.start(index.activity());
   }
 
-  /** Returns the buckets whose comparison fails, if this process compares them. */
+  /** Returns the buckets whose start or comparison fails, if this process compares them. */
   List<ChangeSender.Failure> failures() {
-    return sites.values().stream().flatMap(site -> site.failures().stream()).toList();
+    return Stream.concat(
+            refused.failures().stream(),
+            sites.values().stream().flatMap(site -> site.failures().stream()))
+        .toList();
   }
 
   private Duration run() throws IOException, InterruptedException {
@@ -146,7 +152,7 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
           sites.compute(place, (_, site) -> site == null ? startSite(pairs) : site.with(pairs));
         });
     for (var state : saved) {
-      if (!ids.contains(state.id())) {
+      if (!ids.contains(state.id()) && !refused.mayContain(state.id())) {
         state.forget(index);
       }
     }

@@ -3,6 +3,8 @@ package ninebark.gateway.remote.replication;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -13,18 +15,23 @@ import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.document.StoredReplication;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTargets;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.SettingTimes;
 import ninebark.metadata.Versioning;
 
 /** Enables and disables replication per bucket. Threads: safe. */
 public final class ReplicatedBuckets {
   /** Id of the rules that replicate whole buckets to a second site. */
   static final String REPLICATION_RULE = "ninebark-replicate";
+
+  private static final String MIGRATING =
+      "it cannot have versioning while it is migrated from another store";
 
   private final Index index;
   private final ReplicationTargets targets;
@@ -68,6 +75,9 @@ public final class ReplicatedBuckets {
                     ReplicationTarget.address(other.arn()), bucket.name(), other.endpoint()));
       }
     }
+    if (bucket.hasOrigin() && bucket.versioning() != Versioning.ENABLED) {
+      throw new IOException(MIGRATING);
+    }
     var omitted = replication.createBucket(bucket, target, isRequested);
     targets.add(bucket, target);
     if (bucket.versioning() != Versioning.ENABLED) {
@@ -80,20 +90,59 @@ public final class ReplicatedBuckets {
   }
 
   /**
-   * Disables the replication of a bucket.
+   * Returns the targets at those sites to which a bucket is neither replicated nor was stopped. A
+   * start saves the target before the rules, so the target of a bucket that never had rules shows
+   * only that a start was interrupted.
+   */
+  List<ReplicationTarget> missingTargets(Bucket bucket, Collection<ReplicationTarget> sites)
+      throws IOException {
+    boolean hasHadRules =
+        bucket.isReplicated()
+            || SettingTimes.parse(
+                    index.query(new Query.ReadDocument(bucket.id(), SettingTimes.DOCUMENT)))
+                .byKind()
+                .containsKey(DocumentName.REPLICATION.kind());
+    var decided =
+        targets.of(bucket.id()).stream()
+            .filter(target -> hasHadRules || !target.takesAll())
+            .map(ReplicationTarget::place)
+            .toList();
+    return sites.stream()
+        .filter(site -> !decided.contains(site.place()))
+        .map(site -> site.of(bucket.name().value()))
+        .toList();
+  }
+
+  /** Saves the targets to which a bucket would be replicated, so that it counts as stopped. */
+  private void exclude(Bucket bucket, Predicate<ReplicationTarget> isSelected) throws IOException {
+    var sites = new HashMap<String, ReplicationTarget>();
+    for (var other : AllBuckets.withDocument(index, DocumentName.REPLICATION)) {
+      targets.of(other.id()).stream()
+          .filter(isSelected.and(ReplicationTarget::takesAll))
+          .forEach(target -> sites.put(target.place(), target));
+    }
+    for (var target : missingTargets(bucket, sites.values())) {
+      targets.addUntested(bucket, target);
+    }
+  }
+
+  /**
+   * Disables the replication of a bucket, or the attempts to start it.
    *
    * @param endpoint of the only store that gets no more; empty for all
    */
   public void stop(Bucket bucket, String endpoint) throws IOException {
+    Predicate<ReplicationTarget> isSelected =
+        target -> endpoint.isEmpty() || target.place().equals(endpoint);
+    if (targets.of(bucket.id()).stream().noneMatch(isSelected)) {
+      exclude(bucket, isSelected);
+    }
     var ended =
-        targets.of(bucket.id()).stream()
-            .filter(each -> each.endpoint().toString().equals(endpoint))
-            .map(ReplicationTarget::arn)
-            .toList();
+        targets.of(bucket.id()).stream().filter(isSelected).map(ReplicationTarget::arn).toList();
     set(bucket, rules(bucket, rule -> !endpoint.isEmpty() && !ended.contains(rule)), Set.of());
     // If other buckets still go there, the next round adds the store again.
     for (var target : targets.of(bucket.id())) {
-      if (endpoint.isEmpty() || ended.contains(target.arn())) {
+      if (ended.contains(target.arn())) {
         identities.remove(target.endpoint());
         SettingsReplication.forget(index, bucket, target);
       }
@@ -172,7 +221,7 @@ public final class ReplicatedBuckets {
       case Reply.ChangeBucket.InvalidBucketState _ ->
           throw new IOException(
               command instanceof Command.SetVersioning
-                  ? "it cannot have versioning while it is migrated from another store"
+                  ? MIGRATING
                   : "its versioning is not enabled");
     }
   }

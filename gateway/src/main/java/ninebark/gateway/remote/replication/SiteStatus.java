@@ -44,7 +44,9 @@ public record SiteStatus(
     var failed = ReplicationReports.read(index).refused();
     var sites = new ArrayList<SiteStatus>();
     Verification.all(index).stream()
-        .collect(Collectors.groupingBy(SiteStatus::siteOf, TreeMap::new, Collectors.toList()))
+        .collect(
+            Collectors.groupingBy(
+                bucket -> siteOf(bucket.target()), TreeMap::new, Collectors.toList()))
         .forEach(
             (site, buckets) ->
                 sites.add(
@@ -66,8 +68,9 @@ public record SiteStatus(
     return sites;
   }
 
-  private static String siteOf(Verification bucket) {
-    var address = ReplicationTarget.address(bucket.target());
+  /** Returns the site that the ARN of a target names. */
+  static String siteOf(String arn) {
+    var address = ReplicationTarget.address(arn);
     return address.substring(0, address.indexOf('/'));
   }
 

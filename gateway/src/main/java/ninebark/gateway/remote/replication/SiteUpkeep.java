@@ -4,12 +4,13 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.xml.XmlElement;
@@ -22,6 +23,7 @@ import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,6 +58,8 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
   private final ReplicatedBuckets buckets;
   private final AntiEntropy antiEntropy;
   private final ReplicationReports reports;
+  private final InstantSource clock;
+  private final RefusedBuckets refused = new RefusedBuckets();
   private final BackgroundLoop loop =
       new BackgroundLoop("replication of new buckets", Cost.CONSTANT, INTERVAL, this::run);
 
@@ -81,9 +85,11 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
     this.targets = targets;
     this.replication = replication;
     this.identities = identities;
+    this.clock = clock;
     this.buckets = new ReplicatedBuckets(index, targets, replication, identities);
 
-    this.antiEntropy = new AntiEntropy(index, targets, replication, identities, clock, meters);
+    this.antiEntropy =
+        new AntiEntropy(index, targets, replication, identities, refused, clock, meters);
     this.reports = new ReplicationReports(index, identities, antiEntropy, targets);
   }
 
@@ -126,6 +132,7 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
     boolean hasSucceeded = true;
     var all = new HashMap<String, ReplicationTarget>();
     if (!isBackgroundLeader.getAsBoolean()) {
+      refused.clear();
       return INTERVAL;
     }
     var sources = replicated.list();
@@ -137,9 +144,7 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
     }
     identities.set(all.values());
     var others = all.isEmpty() ? List.<Bucket>of() : replicable.list();
-    for (var bucket : others) {
-      hasSucceeded &= startNew(bucket, all);
-    }
+    hasSucceeded &= startNew(others, all.values());
     var least = hasSucceeded ? INTERVAL : loop.dueIn(LONG_INTERVAL);
     var pause = PAUSE_PER_BUCKET.multipliedBy(Math.max(sources.size(), others.size()));
     return pause.compareTo(least) > 0 ? pause : least;
@@ -171,32 +176,34 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Replicates a bucket that is newer than the site replication, and was never excluded.
+   * Replicates the buckets that are newer than the site replication, and were never excluded.
    *
-   * @return false if that failed
+   * @return false if that failed for one of them
    */
-  private boolean startNew(Bucket bucket, Map<String, ReplicationTarget> all) throws IOException {
-    boolean hasSucceeded = true;
-    var known =
-        targets.of(bucket.id()).stream()
-            .map(ReplicationTarget::place)
-            .collect(Collectors.toUnmodifiableSet());
-    for (var place : all.entrySet()) {
-      if (!known.contains(place.getKey())) {
+  private boolean startNew(List<Bucket> candidates, Collection<ReplicationTarget> sites)
+      throws IOException {
+    var failed = new HashSet<String>();
+    for (var bucket : candidates) {
+      for (var target : buckets.missingTargets(bucket, sites)) {
         try {
-          var _ = buckets.start(bucket, place.getValue().of(bucket.name().value()), false);
-          LOG.info("bucket {}: is replicated to {} too", bucket.name(), place.getKey());
-        } catch (IOException | S3Exception refused) {
-          LOG.warn(
-              "bucket {}: is not replicated to {}: {}",
-              bucket.name(),
-              place.getKey(),
-              refused + "");
-          hasSucceeded = false;
+          var _ = buckets.start(bucket, target, false);
+          LOG.info("bucket {}: is replicated to {} too", bucket.name(), target.place());
+        } catch (IOException | S3Exception failure) {
+          var reason =
+              failure instanceof S3Exception refusal
+                  ? refusal.message()
+                  : Failures.describe(failure);
+          LOG.warn("bucket {}: is not replicated to {}: {}", bucket.name(), target.place(), reason);
+          var pair = new BucketPair(bucket, target);
+          failed.add(pair.id());
+          refused.add(pair, reason, clock.instant());
+          // From now on, neither site says that they are equal.
+          replication.doubt(pair);
         }
       }
     }
-    return hasSucceeded;
+    refused.retain(failed);
+    return failed.isEmpty();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package ninebark.gateway.remote.replication;
 
+
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -286,6 +287,12 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
       complete.add(replication.completeUntil(pair, now));
       verifications.add(Optional.ofNullable(states.get(pair.id())));
     }
+    // A bucket whose replication cannot start has a state, but is not among the pairs.
+    var site = SiteStatus.siteOf(current.getFirst().target().arn());
+    var ids = current.stream().map(BucketPair::id).collect(Collectors.toSet());
+    states.values().stream()
+        .filter(each -> !ids.contains(each.id()) && SiteStatus.siteOf(each.target()).equals(site))
+        .forEach(each -> verifications.add(Optional.of(each)));
     var known = verifications.stream().flatMap(Optional::stream).toList();
     return new Arrival.State(
         SiteStatus.oldest(complete),

@@ -122,6 +122,11 @@ public final class ReplicationTargets {
       throw S3Error.INVALID_REQUEST.because(
           "Objects cannot be copied to %s: %s".formatted(target.arn(), Failures.describe(useless)));
     }
+    addUntested(bucket, target);
+  }
+
+  /** Adds a target that need not work, because no rule is to name it. */
+  public void addUntested(Bucket bucket, ReplicationTarget target) throws IOException {
     update(
         bucket,
         stored -> {
