@@ -1,6 +1,5 @@
 package ninebark.deploy.copies;
 
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -221,6 +220,27 @@ class SiteRepairTest {
 
     awaitEqual();
     Await.await(TIMEOUT, () -> !first.status().contains("again"));
+  }
+
+  @Test
+  void a_site_warns_while_the_address_of_its_target_leads_to_itself_and_catches_up_afterwards()
+      throws Exception {
+    awaitEqual();
+
+    moveLinkTo(first);
+    first.put("meanwhile");
+
+    first.awaitStatus("is this store itself");
+
+    moveLinkTo(second);
+
+    awaitEqual();
+  }
+
+  private void moveLinkTo(Site site) {
+    link.leadTo(site.store.endpoint());
+    link.cut();
+    link.repair();
   }
 
   private static String recover(String... arguments) {

@@ -56,6 +56,7 @@ public final class Replication implements Consumers {
   public static final String WORK = "replication";
 
   private static final Logger LOG = LoggerFactory.getLogger(Replication.class);
+  private static final int FORBIDDEN = 403;
   private static final int NOT_FOUND = 404;
   private static final String HEALTH = "/minio/health/live";
   private static final int MEASUREMENTS = 3;
@@ -541,15 +542,45 @@ public final class Replication implements Consumers {
    */
   private static void requireOther(S3Client client, Bucket bucket, String name)
       throws IOException, InterruptedException {
-    var found =
-        client.document("/").all("Buckets").stream()
-            .flatMap(list -> list.all("Bucket").stream())
-            .filter(each -> each.required("Name").equals(name))
-            .findFirst()
+    var created =
+        creationTime(client, name)
             .orElseThrow(() -> new IOException("it belongs to another account at the other site"));
-    if (Instant.parse(found.required("CreationDate")).equals(bucket.created())) {
-      throw new IOException("%s is this store itself".formatted(client.endpoint().getAuthority()));
+    if (created.equals(bucket.created())) {
+      throw thisStore(client);
     }
+  }
+
+  /**
+   * Fails if the address of a target now leads to its source, as it does when a DNS name has moved
+   * to the surviving site. A bucket is always equal to itself, so no comparison would show that.
+   */
+  void requireOtherStore(BucketPair pair) throws IOException, InterruptedException {
+    var name = pair.bucket().name().value();
+    var client = connect(pair.target()).comparing.actingFor(pair.bucket().owner());
+    try {
+      if (name.equals(pair.target().bucket())
+          && creationTime(client, name).equals(Optional.of(pair.bucket().created()))) {
+        throw thisStore(client);
+      }
+    } catch (S3Client.RequestRefusedException refused) {
+      // Objects can be replicated without the right to list buckets.
+      if (refused.status() != FORBIDDEN) {
+        throw refused;
+      }
+    }
+  }
+
+  private static Optional<Instant> creationTime(S3Client client, String bucket)
+      throws IOException, InterruptedException {
+    return client.document("/").all("Buckets").stream()
+        .flatMap(list -> list.all("Bucket").stream())
+        .filter(each -> each.required("Name").equals(bucket))
+        .findFirst()
+        .map(found -> Instant.parse(found.required("CreationDate")));
+  }
+
+  private static IOException thisStore(S3Client client) {
+    return new IOException("%s is this store itself".formatted(client.endpoint().getAuthority()));
   }
 
   /** Sends a request that changes nothing, but requires the right to write replicated versions. */

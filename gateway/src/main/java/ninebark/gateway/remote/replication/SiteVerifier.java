@@ -1,12 +1,10 @@
 package ninebark.gateway.remote.replication;
 
-
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,8 +70,8 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
   /** By the ids of the pairs. */
   private final Map<String, ChangeSender.Failure> failures = new ConcurrentHashMap<>();
 
-  /** The start times of the site's processes. Used by the thread that reports. */
-  private final Set<Instant> starts = new HashSet<>();
+  /** The start times of the site's processes. Only the thread that reports changes them. */
+  private final Set<Instant> starts = ConcurrentHashMap.newKeySet();
 
   private volatile List<BucketPair> pairs;
 
@@ -186,7 +184,11 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
   private Optional<ComparisonFormat.Response> probe(BucketPair pair)
       throws IOException, InterruptedException {
     try {
-      return Optional.of(replication.targetBucket(pair).probe());
+      var response = replication.targetBucket(pair).probe();
+      if (!starts.contains(response.started())) {
+        replication.requireOtherStore(pair);
+      }
+      return Optional.of(response);
     } catch (S3Client.RequestRefusedException refused) {
       if (!refused.code().equals("NoSuchBucket")) {
         throw refused;
