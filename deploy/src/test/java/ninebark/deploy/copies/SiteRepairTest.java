@@ -317,7 +317,10 @@ class SiteRepairTest {
 
     awaitEqual();
     assertThat(first.replicate("missing")).isEqualTo("0 No version has failed.\n");
-    first.replicate("stop");
+    assertThat(first.replicate("stop", "--to", "http://elsewhere:9000"))
+        .startsWith("1 ")
+        .contains("found no bucket that is replicated to http://elsewhere:9000");
+    first.replicate("stop", "--to", link.address().toString());
     Await.await(TIMEOUT, () -> !(first.status() + second.status()).contains("replication"));
   }
 }

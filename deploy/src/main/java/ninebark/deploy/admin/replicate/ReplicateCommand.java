@@ -1,6 +1,5 @@
 package ninebark.deploy.admin.replicate;
 
-import java.util.stream.Stream;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -9,6 +8,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.deploy.admin.buckets.BucketPatterns;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.client.CommandGroup;
@@ -209,8 +210,9 @@ public final class ReplicateCommand extends CommandGroup {
       print(copied.text());
       return ExitCode.OK;
     }
+    var rows = to.isPresent() ? rowsAt(endpoint, copied, server) : copied.buckets();
     var names =
-        Stream.concat(state.refused().stream(), copied.buckets().stream())
+        Stream.concat(state.refused().stream(), rows.stream())
             .map(ReplicationView.Row::bucket)
             .distinct()
             .toList();
@@ -228,6 +230,29 @@ public final class ReplicateCommand extends CommandGroup {
       report("bucket " + bucket + ": is no longer replicated");
     }
     return ExitCode.OK;
+  }
+
+  /** Returns the rows of the buckets that are replicated to an address, and fails without any. */
+  private static List<ReplicationView.Row> rowsAt(
+      String endpoint, ReplicationView copied, AdminOptions server)
+      throws IOException, InterruptedException {
+    var arns =
+        server
+            .fetch(admin -> admin.query(ReplicateEndpoints.SETUP, Map.of()), SetupView.class)
+            .buckets()
+            .stream()
+            .flatMap(source -> source.targets().stream())
+            .filter(target -> target.place().equals(endpoint))
+            .map(SetupView.Target::arn)
+            .collect(Collectors.toSet());
+    var rows =
+        copied.buckets().stream().filter(row -> arns.contains(row.target().orElseThrow())).toList();
+    if (rows.isEmpty()) {
+      throw new IOException(
+          "found no bucket that is replicated to %s; 'ninebark replicate status' shows the targets"
+              .formatted(endpoint));
+    }
+    return rows;
   }
 
   @Command(
