@@ -402,6 +402,11 @@ public final class Manifests {
     return ArchiveFormat.MANIFEST.seal(key.ofVersion(stored.keyVersion()), stored.manifest());
   }
 
+  /** Returns the name of the first copy of a manifest. */
+  public String nameOf(Instant time, int keyVersion) {
+    return names.manifest(time, keyVersion, 0);
+  }
+
   /** Returns the names of all copies of a manifest. */
   public List<String> namesOf(StoredManifest stored) {
     int count = stored.manifest().lineage().isPresent() ? ArchiveNames.MANIFEST_COPIES : 1;

@@ -1,11 +1,13 @@
 package ninebark.lifecycle.backup;
 
 import java.io.IOException;
+import java.net.URI;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -19,6 +21,8 @@ import ninebark.lifecycle.archive.ManifestWriter;
 import ninebark.lifecycle.archive.RequestedWork;
 import ninebark.lifecycle.archive.StoredManifest;
 import ninebark.lifecycle.backup.BackupState.Role;
+import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Query;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.provider.DamagedObjectException;
 import ninebark.storagenode.provider.Provider;
@@ -205,6 +209,9 @@ final class BackupWriter {
       if (head.isPresent() && plan.hasObjectLock()) {
         verifyLock(head.get());
       }
+      if (!archive.isTier()) {
+        requireOutsideStore();
+      }
       var result = upload();
       var withheld = hasCaughtUp ? Optional.<Instant>empty() : missing;
       state.update(
@@ -233,6 +240,30 @@ final class BackupWriter {
               && base.flatMap(tip -> missing.filter(tip.time()::isAfter)).isPresent();
       open(adopt(base, head), head);
       return hasCaughtUp;
+    }
+
+    /**
+     * Fails if this store has one of its recent manifests, because it is its own provider, or
+     * because the provider replicates to it. Each round would then upload the packs of the last one
+     * again, until both stores are full. The name has a MAC, so no client can stop the backup in
+     * this way.
+     */
+    private void requireOutsideStore() throws IOException {
+      var path = Objects.requireNonNullElse(URI.create(plan.access().url()).getPath(), "");
+      var parts = (Texts.withoutLeading('/', path) + "/").split("/", 2);
+      var bucket = source.index().findBucket(parts[0]);
+      if (bucket.isEmpty()) {
+        return;
+      }
+      // Replication may be some manifests behind.
+      for (var link : state.sent(plan).manifests()) {
+        var key = new ObjectKey(parts[1] + archive.manifests().nameOf(link.time(), keyVersion));
+        if (source.index().query(new Query.HeadObject(bucket.get().id(), key)).hit().isPresent()) {
+          throw new IOException(
+              "the bucket %s of this store contains this very backup, which would grow without end. Stop any replication of that bucket, and start a backup in another folder of another store"
+                  .formatted(parts[0]));
+        }
+      }
     }
 
     private void verifyLock(StoredManifest head) throws IOException {

@@ -86,6 +86,25 @@ class BackupFailuresTest {
     return archive().manifests().read(store.backUp(), store.cipher.newestVersion()).manifest();
   }
 
+  @Test
+  void a_backup_that_arrives_in_its_own_store_fails_instead_of_uploading_itself() throws Exception {
+    var access = new ProviderAccess("https://second/" + SmallStore.BUCKET + "/2027", "", "");
+    store.plan = new BackupPlan(access, SmallStore.KEEP, false, store.now);
+    var key = "2027/" + archive().manifests().nameOf(store.backUp(), store.cipher.newestVersion());
+    store.put("ledger", "second");
+    store.backUp();
+
+    store.put(key, "a replica");
+
+    assertThatThrownBy(store::backUp).isInstanceOf(IOException.class);
+    assertThat(store.status()).anyMatch(problem -> problem.contains("contains this very backup"));
+
+    store.delete(key);
+    store.backUp();
+
+    assertThat(store.status()).isEmpty();
+  }
+
   /** Changes a bit in each copy of a record. */
   private static void damage(MemoryProvider at, List<PackRange> ranges) {
     for (var range : ranges) {
