@@ -219,7 +219,7 @@ class SiteRepairTest {
     assertThat(first.replicate("stop", "--buckets", "again")).startsWith("0 ");
 
     awaitEqual();
-    Await.await(TIMEOUT, () -> !first.status().contains("again"));
+    Await.await(TIMEOUT, () -> !first.status().contains("settings of its own"));
   }
 
   @Test
