@@ -237,6 +237,18 @@ class SiteRepairTest {
     awaitEqual();
   }
 
+  @Test
+  void the_target_keeps_expecting_a_source_whose_last_bucket_was_deleted() throws Exception {
+    awaitEqual();
+    second.awaitStatus(EQUAL);
+
+    first.s3.deleteObject(r -> r.bucket(BUCKET).key("from before").versionId("null"));
+    first.s3.deleteBucket(r -> r.bucket(BUCKET));
+
+    Await.await(TIMEOUT, () -> !first.status().contains("replication"));
+    assertThat(second.status()).contains("replication from");
+  }
+
   private void moveLinkTo(Site site) {
     link.leadTo(site.store.endpoint());
     link.cut();

@@ -19,6 +19,7 @@ import ninebark.gateway.s3.targets.ComparisonFormat;
 import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.gateway.services.sites.Arrival;
 import ninebark.gateway.services.sites.MissingVersion;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Index;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -307,10 +308,19 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
             .toList());
   }
 
-  /** Closes it, and reports to the site that nothing is replicated to it any more. */
-  void end() throws InterruptedException {
+  /**
+   * Closes it, and reports to the site that nothing is replicated to it any more. A site that
+   * should get all buckets gets no report if the last bucket was only deleted. It then warns of a
+   * silent source, because nobody has asked to end the replication of users and new buckets.
+   */
+  void end() throws IOException, InterruptedException {
     close();
-    replication.report(pairs.getFirst().target(), Optional.empty());
+    for (var pair : pairs) {
+      if (!pair.target().takesAll() || AllBuckets.find(index, pair.bucket().id()).isPresent()) {
+        replication.report(pair.target(), Optional.empty());
+        return;
+      }
+    }
   }
 
   @Override
