@@ -15,6 +15,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.GroupId;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.ShardVerification;
@@ -69,8 +70,7 @@ public record ListChanges(
     var map = changes.map().refresh();
     var empty = earlierCodes.emptyGroups();
     var own = changes.disksOf(machine);
-    Predicate<DiskId> isAbsent =
-        id -> own.contains(id) || disks.disk(id).filter(map::isIntact).isEmpty();
+    Predicate<DiskId> isAbsent = id -> own.contains(id) || isAbsent(map, id);
     if (own.stream()
         .flatMap(disk -> map.groupsUsing(disk).stream())
         .filter(group -> !empty.contains(group.id()))
@@ -78,7 +78,7 @@ public record ListChanges(
       return Optional.of(
           ("some objects may be readable only with %s. Bring it or the other offline machines back;"
                   + " if it is lost for good, run 'ninebark disk fail --force' for its disks, and"
-                  + " then 'ninebark node remove'")
+                  + " then 'ninebark node remove --force'")
               .formatted(machine.name()));
     }
     return removeMember(machine);
@@ -156,6 +156,36 @@ public record ListChanges(
               .formatted(name, loss.get()));
     }
     return removeMember(machine);
+  }
+
+  /**
+   * Returns the reason to keep a failed machine. The store gives a machine up by itself after the
+   * grace period, although its drives may be intact, and a removal would end their use for good.
+   */
+  public Optional<String> obstacleInData(String name) throws IOException {
+    var map = changes.map().refresh();
+    var own = machines().member(name).map(changes::disksOf).orElse(Set.of());
+    return own.stream().anyMatch(map.failed()::contains)
+        ? obstacleInData(
+            map, earlierCodes.emptyGroups(), id -> own.contains(id) || isAbsent(map, id), name)
+        : Optional.empty();
+  }
+
+  /** Any group counts, because the map does not remember which positions a failed disk had. */
+  static Optional<String> obstacleInData(
+      ClusterMap map, Set<GroupId> empty, Predicate<DiskId> isAbsent, String name) {
+    return map.groups().stream()
+        .filter(group -> !empty.contains(group.id()))
+        .filter(group -> ShardVerification.guaranteedRedundancy(group, isAbsent) < 0)
+        .findAny()
+        .map(
+            _ ->
+                "some objects cannot be read now, and %s may have their shards. Bring it or the other offline drives back; if it will never return, add --force"
+                    .formatted(name));
+  }
+
+  private boolean isAbsent(ClusterMap map, DiskId id) {
+    return disks.disk(id).filter(map::isIntact).isEmpty();
   }
 
   /** The other machines may be too few for the codes, and only a drain asks for narrower ones. */

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
+import ninebark.erasure.Scheme;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
@@ -13,6 +15,12 @@ import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.SplitLimits;
 import ninebark.metadata.partition.PartitionList;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.placement.ShardVerification;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -45,6 +53,26 @@ class ListChangesTest {
             SplitLimits.DEFAULT);
 
     var obstacle = ListChanges.obstacleInPartitions(List.of(row), names(rootVoters), leaver);
+
+    assertThat(obstacle.isEmpty()).as("%s", obstacle).isEqualTo(mayLeave);
+  }
+
+  /** The disk 0 has failed, and the disk 8 has taken its position, but has no shards yet. */
+  @ParameterizedTest
+  @CsvSource({"0, false, true", "1, false, true", "2, false, false", "2, true, true"})
+  void a_failed_machine_is_kept_while_objects_cannot_be_read_without_its_former_shards(
+      int furtherOfflineCount, boolean isEmpty, boolean mayLeave) {
+    var disks = IntStream.range(0, 9).mapToObj(i -> new DiskId(new UUID(0, i))).toList();
+    var places =
+        disks.stream().map(id -> new DiskLocation(id, "node-" + id, "rack", "az", 1)).toList();
+    var group = new PlacementGroup(new GroupId(0), Scheme.rs(6, 2), disks.subList(1, 9));
+    var groups = ShardVerification.unverified(List.of(group), List.of(disks.get(8)));
+    var map = new ClusterMap(new UUID(1, 1), 1, places, groups);
+    var absent = disks.subList(0, 1 + furtherOfflineCount);
+
+    var obstacle =
+        ListChanges.obstacleInData(
+            map, isEmpty ? Set.of(group.id()) : Set.of(), absent::contains, "lost");
 
     assertThat(obstacle.isEmpty()).as("%s", obstacle).isEqualTo(mayLeave);
   }

@@ -85,7 +85,7 @@ public record DiskEndpoints(
   static final String WHERE = "where";
   static final String DRIVES = "drives";
 
-  static final String FORCE = "force";
+  public static final String FORCE = "force";
   static final String LESS_PROTECTION = "accept-less-protection";
 
   /** Speed of a drain beside client traffic, while none was measured. */

@@ -178,7 +178,14 @@ public final class MachineEndpoints {
           "the index needs its other replicas until its mirrors on this machine are complete; see"
               + " 'ninebark status'");
     }
-    return disksUnless(cluster.remove(name.get(), /* isStolen= */ false), disks, request);
+    var obstacle =
+        request.parameter(DiskEndpoints.FORCE).isPresent()
+            ? Optional.<String>empty()
+            : cluster.obstacleInData(name.get());
+    return disksUnless(
+        obstacle.isPresent() ? obstacle : cluster.remove(name.get(), /* isStolen= */ false),
+        disks,
+        request);
   }
 
   private static boolean hasReplica(ListChanges cluster, String name) throws IOException {

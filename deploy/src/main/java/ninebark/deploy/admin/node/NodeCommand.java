@@ -194,6 +194,10 @@ public final class NodeCommand extends CommandGroup {
               description =
                   "Lock the machine out at once, even if it runs and holds data. Its data is rebuilt from the other machines, and the store may survive fewer failures until you replace it.")
           boolean isStolen,
+      @Option(
+              names = "--force",
+              description = "Also if some objects may be readable only with that failed node.")
+          boolean isForced,
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     var path = isStolen ? MachineEndpoints.REMOVE_STOLEN : DiskEndpoints.REMOVE;
@@ -201,9 +205,13 @@ public final class NodeCommand extends CommandGroup {
         isStolen
             ? "Go on with the steps of 'A machine was stolen' in deploy/docs/operations/GROW.md."
             : "Erase its drives and its data folder before you give them away.";
+    var parameters = new HashMap<>(node.selected());
+    if (isForced) {
+      parameters.put(DiskEndpoints.FORCE, "yes");
+    }
     // The list of disks would still show those of this machine, which leave it a moment later.
     return server.print(
-        to -> to.command(path, node.selected()),
+        to -> to.command(path, parameters),
         DisksView.class,
         _ ->
             "Machine %s is removed. The others lock it out within seconds, which 'ninebark node list' confirms.%n%s%n"
