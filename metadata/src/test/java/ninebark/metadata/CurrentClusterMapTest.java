@@ -302,6 +302,17 @@ class CurrentClusterMapTest {
     assertThat(expected).containsExactly(stored()).containsExactly(writer.get());
   }
 
+  @Test
+  void a_gap_does_not_bring_the_groups_of_a_lost_map_into_a_recovered_index() throws IOException {
+    var recovered = start(map(12)).get();
+    var lost = map(13).groups().get(11);
+    var gaps = Map.of(lost.id(), Set.of(ShardSet.of(1)));
+
+    rows.submit(new Command.ReportGaps(recovered.epoch() + 1, List.of(lost), gaps));
+
+    assertThat(stored()).isEqualTo(ShardVerification.reportGaps(recovered, gaps).orElseThrow());
+  }
+
   private static List<DiskLocation> append(List<DiskLocation> disks, DiskLocation more) {
     var all = new ArrayList<>(disks);
     all.add(more);

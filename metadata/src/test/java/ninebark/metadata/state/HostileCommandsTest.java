@@ -124,9 +124,13 @@ class HostileCommandsTest {
   @Test
   void a_row_with_a_wrong_checksum_stops_the_replica() {
     var replica = new Replica();
+    replica.apply(List.of(HostileCommands.put(LOCKED, "b")));
     var key = RowKeys.object(LOCKED, new ObjectKey("a"));
     replica.rows.get(Family.OBJECTS, key).orElseThrow()[5] ^= 1;
-    assertThatThrownBy(() -> replica.apply(List.of(HostileCommands.put(LOCKED, "a"))))
+    var put = HostileCommands.put(LOCKED, "a");
+    assertThatThrownBy(() -> replica.apply(List.of(put))).isInstanceOf(DamagedRowException.class);
+    assertThatThrownBy(() -> replica.apply(List.of(HostileCommands.overflow(LOCKED, "b"), put)))
+        .as("also after a command that fails on all replicas")
         .isInstanceOf(DamagedRowException.class);
   }
 
