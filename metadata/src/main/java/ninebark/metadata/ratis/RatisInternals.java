@@ -6,6 +6,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import ninebark.storagenode.failure.Failures;
@@ -30,6 +31,7 @@ public final class RatisInternals {
   private static final Field CACHE_EVICTION;
   private static final Field CACHE;
   private static final Method OPEN_SEGMENT_BYTES;
+  private static final Method PURGE;
   private static final Field STATE;
   private static final Field LAZY_LOG;
   private static final Field LOG_STORAGE;
@@ -49,6 +51,7 @@ public final class RatisInternals {
       CACHE_EVICTION = SegmentedRaftLog.class.getDeclaredField("cacheEviction");
       CACHE = SegmentedRaftLog.class.getDeclaredField("cache");
       OPEN_SEGMENT_BYTES = CACHE.getType().getDeclaredMethod("getOpenSegmentSizeInBytes");
+      PURGE = SegmentedRaftLog.class.getDeclaredMethod("purgeImpl", long.class);
       STATE = replica.getDeclaredField("state");
       LAZY_LOG = STATE.getType().getDeclaredField("log");
       LOG_STORAGE = SegmentedRaftLog.class.getDeclaredField("storage");
@@ -71,6 +74,7 @@ public final class RatisInternals {
               CACHE_EVICTION,
               CACHE,
               OPEN_SEGMENT_BYTES,
+              PURGE,
               STATE,
               LAZY_LOG,
               LOG_STORAGE,
@@ -145,6 +149,15 @@ public final class RatisInternals {
       return (long) OPEN_SEGMENT_BYTES.invoke(CACHE.get(log));
     } catch (ReflectiveOperationException impossible) {
       throw new IllegalStateException(impossible);
+    }
+  }
+
+  /** Purges the log up to an entry, including the tail that Ratis is configured to keep. */
+  public static CompletableFuture<?> purgeWithTail(RaftLog log, long index) {
+    try {
+      return (CompletableFuture<?>) PURGE.invoke(log, index);
+    } catch (ReflectiveOperationException closed) {
+      return CompletableFuture.failedFuture(closed);
     }
   }
 

@@ -132,7 +132,13 @@ public final class Reserve {
   }
 
   private synchronized void endLoan() {
-    if (--loanCount == 0 && isKept) {
+    loanCount--;
+    refill();
+  }
+
+  /** Takes the space that its owner has just freed, before another program does. */
+  public synchronized void refill() {
+    if (loanCount == 0 && isKept) {
       fill();
     }
   }

@@ -195,6 +195,10 @@ final class RaftReplica implements AutoCloseable {
   private final SettingsLog settings;
 
   private final RaftClientAsynchronousProtocol direct;
+
+  /** True if the newest file of the log came from the reserve, which lasts for only a few. */
+  private volatile boolean livesOnReserve;
+
   private final RaftServer.Division division;
   private final ReplicaService service;
   private final LogPurge logPurge;
@@ -231,7 +235,7 @@ final class RaftReplica implements AutoCloseable {
     this.server = server;
     this.division = division;
     this.service = service;
-    this.logPurge = new LogPurge(config, folder, division);
+    this.logPurge = new LogPurge(config, folder, division, stateMachine.isStandalone());
     this.reserve = folder.reserve();
     this.cacheEviction = RatisInternals.cacheEviction(division.getRaftLog());
     RatisInternals.keepSignals(division);
@@ -798,7 +802,7 @@ final class RaftReplica implements AutoCloseable {
             .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry)))
             .setType(RaftClientRequest.writeRequestType())
             .build();
-    Reserve.Loan loan = mayBeginSegment(entry) ? reserve.lendIfShort() : () -> {};
+    Reserve.Loan loan = mayBeginSegment(entry) ? lendForSegment() : () -> {};
     try {
       return direct
           .submitClientRequestAsync(request)
@@ -808,6 +812,11 @@ final class RaftReplica implements AutoCloseable {
       loan.close();
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  private Reserve.Loan lendForSegment() {
+    livesOnReserve = logPurge.livesOnReserve();
+    return reserve.lendIfShort();
   }
 
   /** Each file of the log is preallocated, so only the entry that begins one needs free space. */
@@ -835,7 +844,9 @@ final class RaftReplica implements AutoCloseable {
     long applied = stateMachine.getLastAppliedTermIndex().getIndex();
     boolean isLogLong =
         applied - stateMachine.snapshotIndex() >= config.snapshotEntries()
-            || stateMachine.bytesSinceSnapshot() >= config.snapshotBytes();
+            || stateMachine.bytesSinceSnapshot() >= config.snapshotBytes()
+            || (livesOnReserve
+                && stateMachine.bytesSinceSnapshot() >= 2L * config.logSegmentBytes());
     boolean isReplayLong =
         applied - stateMachine.flushedIndex() >= FLUSH_ENTRIES
             && System.nanoTime() - flushNanos >= FLUSH_INTERVAL.toNanos()

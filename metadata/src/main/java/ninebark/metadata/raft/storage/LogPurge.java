@@ -3,6 +3,7 @@ package ninebark.metadata.raft.storage;
 import java.time.Duration;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.IndexLimits;
+import ninebark.metadata.ratis.RatisInternals;
 import ninebark.storagenode.file.Folders;
 import org.apache.ratis.server.RaftServer;
 
@@ -24,8 +25,11 @@ public final class LogPurge {
   private final IndexLimits config;
   private final IndexFolder folder;
   private final RaftServer.Division division;
+  private final boolean isStandalone;
 
-  public LogPurge(IndexLimits config, IndexFolder folder, RaftServer.Division division) {
+  public LogPurge(
+      IndexLimits config, IndexFolder folder, RaftServer.Division division, boolean isStandalone) {
+    this.isStandalone = isStandalone;
     this.config = config;
     this.folder = folder;
     this.division = division;
@@ -46,8 +50,23 @@ public final class LogPurge {
 
   /** Purges the entries before this index. Ratis needs that entry to send the following ones. */
   public void purgeBefore(long index) {
+    var log = division.getRaftLog();
+    var reserve = folder.reserve();
     // Ratis deletes the files in the background, and logs a failure.
-    var _ = division.getRaftLog().purge(index - 1);
+    if (livesOnReserve() && index > log.getStartIndex()) {
+      // The usual tail is counted in entries, so it can be larger than the whole reserve.
+      var _ = RatisInternals.purgeWithTail(log, index - 1).thenRun(reserve::refill);
+    } else {
+      var _ = log.purge(index - 1);
+    }
+  }
+
+  /**
+   * Returns true if each new file of the log uses up a part of the reserve. That concerns only a
+   * standalone replica, because a full voter waits for room.
+   */
+  public boolean livesOnReserve() {
+    return isStandalone && folder.reserve().shortage().isPresent();
   }
 
   /** Returns the last entry that all responding followers have, including a joining one. */

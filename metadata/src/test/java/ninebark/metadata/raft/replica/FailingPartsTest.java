@@ -11,11 +11,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import ninebark.metadata.Command;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.Query;
 import ninebark.metadata.fixture.StandaloneIndex;
@@ -33,11 +35,15 @@ import ninebark.metadata.raft.storage.LogInspector;
 import ninebark.metadata.raft.storage.ReplicaRows;
 import ninebark.metadata.ratis.HardState;
 import ninebark.metadata.rocks.AppliedPosition;
+import ninebark.metadata.rows.CommandFormat;
+import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.state.Draft;
 import ninebark.storagenode.background.Activity;
+import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.RocksMemory;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -142,6 +148,30 @@ class FailingPartsTest {
     assertThatIOException()
         .isThrownBy(replica::shrinkLog)
         .withMessageContaining("cannot purge the log");
+  }
+
+  @Test
+  void the_log_on_a_full_drive_stays_short_although_its_usual_tail_is_longer() throws IOException {
+    int segmentBytes = 16 << 10;
+    var limits = IndexLimits.DEFAULT.withSnapshots(100_000, 64 << 20, 100, segmentBytes);
+    folder.close();
+    var alwaysShort = new Reserve(path, 1, Long.MAX_VALUE);
+    folder = IndexFolder.open(folder.path(), folder.replica(), folder.group(), alwaysShort);
+    var mode = new ReplicaMode.Standalone();
+    var stateMachine = stateMachine(mode);
+    var commands = Collections.nCopies(500, CommandFormat.encode(new Command.RaiseGcWatermark(5)));
+    var submitter = UUID.randomUUID();
+
+    try (var replica = RaftReplica.start(limits, folder, mode, hardState, stateMachine)) {
+      stateMachine.setOnApplied(replica::snapshotIfDue);
+      for (int number = 1; number <= 20; number++) {
+        var envelope = new EntryFormat.Envelope(submitter, number, number - 1, 0);
+        assertThat(replica.propose(EntryFormat.encode(envelope, commands)))
+            .succeedsWithin(Waiting.TIMEOUT);
+      }
+
+      Waiting.await(Waiting.TIMEOUT, () -> Folders.list(folder.segments(), "log_0-*").isEmpty());
+    }
   }
 
   @Test
