@@ -29,16 +29,38 @@ record BlockDevices(Path system, Function<Path, Optional<Hardware>> ofFile) {
 
   Hardware below(Drives.Mount mount) {
     if (mount.type().equals("zfs")) {
-      var pool = mount.device().split("/", 2)[0];
-      return below(membersOfPool(pool)).orElse(Hardware.of("zfs:" + pool, Basis.ASSUMED));
+      return below(devicesOf(mount)).orElse(Hardware.of("zfs:" + pool(mount), Basis.ASSUMED));
     }
     var server = SERVER.matcher(mount.device());
     if (server.matches()) {
       return Hardware.of("server:" + server.group(server.group(1) == null ? 2 : 1), Basis.ASSUMED);
     }
-    var device = byNumber(mount.number()).or(() -> byName(mount.device())).stream();
-    return below(mount.type().equals("btrfs") ? device.flatMap(this::membersOfBtrfs) : device)
+    return below(devicesOf(mount))
         .orElse(Hardware.of("filesystem:" + mount.number(), Basis.ASSUMED));
+  }
+
+  /** Returns true if the kernel calls any device of a file system a hard disk. */
+  boolean rotates(Drives.Mount mount) {
+    return devicesOf(mount)
+        .flatMap(link -> real(link).stream())
+        .flatMap(device -> text(whole(device).resolve("queue/rotational")).stream())
+        .anyMatch("1"::equals);
+  }
+
+  private Stream<Path> devicesOf(Drives.Mount mount) {
+    if (mount.type().equals("zfs")) {
+      return membersOfPool(pool(mount));
+    }
+    var device = byNumber(mount.number()).or(() -> byName(mount.device())).stream();
+    return mount.type().equals("btrfs") ? device.flatMap(this::membersOfBtrfs) : device;
+  }
+
+  private static String pool(Drives.Mount mount) {
+    return mount.device().split("/", 2)[0];
+  }
+
+  private static Path whole(Path device) {
+    return Files.exists(device.resolve("partition")) ? device.getParent() : device;
   }
 
   private Optional<Hardware> below(Stream<Path> devices) {
@@ -47,7 +69,7 @@ record BlockDevices(Path system, Function<Path, Optional<Hardware>> ofFile) {
 
   /** LVM, dm-crypt, multipath, bcache and md all list the devices below them as slaves. */
   private Hardware below(Path device) {
-    var whole = Files.exists(device.resolve("partition")) ? device.getParent() : device;
+    var whole = whole(device);
     return below(children(whole.resolve("slaves")))
         .or(() -> text(whole.resolve("loop/backing_file")).map(Path::of).flatMap(ofFile))
         .orElseGet(() -> drive(whole));

@@ -29,7 +29,8 @@ public enum DeviceClass {
           return Files.readString(rotational).strip().equals("1") ? HDD : FLASH;
         }
       }
-      return FLASH;
+      // Btrfs, ZFS and FUSE have device numbers that belong to no drive.
+      return new Drives(Path.of("/")).rotates(folder) ? HDD : FLASH;
     } catch (IOException | UnsupportedOperationException | IllegalArgumentException _) {
       return FLASH;
     }

@@ -130,6 +130,13 @@ public final class Drives {
     }
   }
 
+  /** Returns true if the file system of a folder has a hard disk among its devices. */
+  boolean rotates(Path folder) throws IOException {
+    return mountOf(folder.toRealPath(), readMounts())
+        .filter(new BlockDevices(system, _ -> Optional.empty())::rotates)
+        .isPresent();
+  }
+
   /** If two file systems are mounted at the same place, the later one hides the earlier. */
   public static Optional<Mount> mountOf(Path file, List<Mount> mounts) {
     return mounts.stream()

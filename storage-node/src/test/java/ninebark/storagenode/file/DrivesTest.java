@@ -96,6 +96,26 @@ class DrivesTest {
 
   @ParameterizedTest
   @CsvSource({
+    "btrfs /dev/sdb1, true",
+    "fuseblk /dev/sdb1, true",
+    "zfs tank/data, true",
+    "btrfs /dev/vda, false",
+    "tmpfs tmpfs, false"
+  })
+  void a_hard_disk_is_found_below_a_file_system_with_a_device_number_of_its_own(
+      String source, boolean rotates) throws IOException {
+    device("sdc", "8:32");
+    write("run/udev/data/b8:32", "E:ID_FS_TYPE=zfs_member\nE:ID_FS_LABEL=tank\n");
+    write("sys/devices/sdb/queue/rotational", "1\n");
+    write("sys/devices/sdc/queue/rotational", "1\n");
+    write("sys/devices/vda/queue/rotational", "0\n");
+    write("proc/self/mountinfo", "1 0 0:40 / / rw - " + source + " rw");
+
+    assertThat(new Drives(system).rotates(system)).isEqualTo(rotates);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
     "name left, name:left; declared",
     "mirror|# RAID 1, ROOT-1; assumed; mirror",
     "name a|name b|mirror, name:a + name:b; declared; mirror",
