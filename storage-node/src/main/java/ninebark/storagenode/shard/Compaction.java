@@ -38,13 +38,20 @@ final class Compaction {
   private final ShardIndex index;
   private final ContainerLog log;
   private final DiskWriter writer;
+  private final Reclaimer reclaimer;
 
   /** The container that is being compacted, and its shards that are not copied yet. */
   private int number;
 
   private final Queue<RecordFormat.Header> remaining = new ArrayDeque<>();
 
-  Compaction(String description, ShardIndex index, ContainerLog log, DiskWriter writer) {
+  Compaction(
+      String description,
+      ShardIndex index,
+      ContainerLog log,
+      DiskWriter writer,
+      Reclaimer reclaimer) {
+    this.reclaimer = reclaimer;
     this.description = description;
     this.index = index;
     this.log = log;
@@ -118,6 +125,14 @@ final class Compaction {
       }
     } catch (IOException failure) {
       LOG.warn("{}: container {} cannot be read for its compaction", description, number, failure);
+      remaining.clear();
+      // That visit writes the container's row again, which makes it a candidate once more.
+      reclaimer.lock.lock();
+      try {
+        reclaimer.revisit(number);
+      } finally {
+        reclaimer.lock.unlock();
+      }
     }
     return copies;
   }

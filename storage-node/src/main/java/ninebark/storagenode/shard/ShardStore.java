@@ -123,7 +123,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     queue = new WriteQueue(QUEUE_BYTES);
     reader = new DiskReader(identity, config, index, log, metrics, device);
     reclaimer = new Reclaimer(files, index, log, this::performAll, metrics);
-    compaction = new Compaction(files.description(), index, log, this::performAll);
+    compaction = new Compaction(files.description(), index, log, this::performAll, reclaimer);
     inspection =
         new ContainerInspection(
             files.description(), index, log, this::performAll, reclaimer, metrics, errors);

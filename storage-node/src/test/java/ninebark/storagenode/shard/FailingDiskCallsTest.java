@@ -208,6 +208,35 @@ class FailingDiskCallsTest {
     }
   }
 
+  @Test
+  void compaction_returns_to_a_container_that_it_could_not_read() throws IOException {
+    var callsLeft = new AtomicInteger();
+    var maintainer = Thread.currentThread();
+    beforeCall =
+        () -> {
+          // Only the reads run on the calling thread.
+          if (Thread.currentThread().equals(maintainer) && callsLeft.decrementAndGet() == 0) {
+            throw new IOException("Too many open files");
+          }
+        };
+    for (int failing = 1; callsLeft.get() <= 0; failing++) {
+      prepare(false);
+      open();
+      disk.store.erase(List.of(SimulatedDisk.key(0), SimulatedDisk.key(1)));
+      callsLeft.set(failing);
+      succeeds(disk::reclaim);
+      succeeds(disk::reclaim);
+      int left = callsLeft.getAndSet(0);
+
+      disk.reclaim();
+
+      assertThat(disk.store.containers()).as("after call %d", failing).doesNotContain(1);
+      assertHolds(2);
+      disk.store.close();
+      callsLeft.set(left);
+    }
+  }
+
   /** Lets compaction delete the first container just before the next access to its file. */
   private void compactFirstContainerSoon(int skippedCallCount) throws IOException {
     prepare(false);
