@@ -138,12 +138,9 @@ public record DataFolder(Path root, Channel lock, FolderLocks diskLocks, UUID cl
    * leave files that the user of the service cannot read.
    */
   private static void requireOwner(Path root) throws IOException {
-    var probe = root.resolve(PROBE);
     UserPrincipal own;
     try {
-      Files.deleteIfExists(probe);
-      own = Files.getOwner(Files.createFile(probe));
-      Files.delete(probe);
+      own = ownerOfNewFiles(root);
     } catch (IOException unusable) {
       // What needs to write to the folder reports the reason.
       return;
@@ -165,6 +162,15 @@ public record DataFolder(Path root, Channel lock, FolderLocks diskLocks, UUID cl
                   + " that user: sudo -u %2$s ninebark ...")
               .formatted(root, owner.getName(), own.getName()));
     }
+  }
+
+  /** Returns who owns the files that this process creates, which a file system may decide. */
+  static UserPrincipal ownerOfNewFiles(Path folder) throws IOException {
+    var probe = folder.resolve(PROBE);
+    Files.deleteIfExists(probe);
+    var own = Files.getOwner(Files.createFile(probe));
+    Files.delete(probe);
+    return own;
   }
 
   /**

@@ -142,10 +142,11 @@ public final class DiskFolders {
           List.of(
               "disks: found one folder, expected several; for a single drive, name a folder on it in 'data'"));
     }
-    var identities = identities(config);
     var locks = new FolderLocks();
     try {
-      LocalDisks.lock(identities.keySet(), locks);
+      // Also the empty ones, which two first starts would otherwise divide between their stores.
+      LocalDisks.lock(responding(config).stream().map(DiskFolders::absolute).toList(), locks);
+      var identities = identities(config);
       var data = open(config, identities, locks);
       return new DataFolder(data.root(), data.lock(), locks, data.cluster());
     } catch (IOException | ConfigException | RuntimeException failure) {
@@ -162,6 +163,9 @@ public final class DiskFolders {
           Stream.concat(Stream.of(config.data()), config.disks().stream()).toList(),
           Path.of("/etc/fstab"),
           Drives.mounts());
+    }
+    if (!DataFolder.exists(config.data())) {
+      refuseRootOnDisksOfUser(identities.keySet());
     }
     var root = usableRoot(config, identities.keySet());
     boolean isNew = Files.notExists(root.resolve("FORMAT"));
@@ -187,6 +191,38 @@ public final class DiskFolders {
     } catch (IOException | ConfigException | RuntimeException failure) {
       data.close();
       throw failure;
+    }
+  }
+
+  /**
+   * Without the data folder, only the disks show whose store this is. Root would leave files on all
+   * of them that this user cannot read.
+   */
+  private static void refuseRootOnDisksOfUser(Set<Path> disks) throws IOException {
+    for (var disk : disks) {
+      var user = userBesideRoot(disk);
+      if (user.isPresent()) {
+        throw new IOException(
+            ("disk %1$s: belongs to the user %2$s, but this command runs as root; run it as that"
+                    + " user: sudo -u %2$s ninebark ..., or change the owner of the disks with"
+                    + " 'chown -R'")
+                .formatted(disk, user.get()));
+      }
+    }
+  }
+
+  /** Returns the owner of a disk if that is not root, although root would own its new files. */
+  private static Optional<String> userBesideRoot(Path disk) {
+    try {
+      var owner = Files.getOwner(disk.resolve("identity")).getName();
+      return System.getProperty("user.name").equals("root")
+              && !owner.equals("root")
+              && DataFolder.ownerOfNewFiles(disk).getName().equals("root")
+          ? Optional.of(owner)
+          : Optional.empty();
+    } catch (IOException unusable) {
+      // What needs to write to the disk reports the reason.
+      return Optional.empty();
     }
   }
 

@@ -2,6 +2,7 @@ package ninebark.deploy.setup.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,14 +66,34 @@ class ListedDisksTest {
         List.of());
   }
 
-  @Test
-  void a_start_keeps_other_starts_from_its_disks_even_before_it_has_opened_them() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_start_keeps_other_starts_from_its_disks_even_before_it_has_opened_them(boolean areEmpty)
+      throws Exception {
+    if (areEmpty) {
+      known.clear();
+      Folders.delete(folder.resolve("data"));
+      for (var drive : listed) {
+        unmount(drive);
+      }
+    }
     try (var _ = DiskFolders.open(config("data"))) {
       assertThatThrownBy(() -> DiskFolders.open(config("other")))
           .hasMessageContaining("is in use by another Ninebark process");
       assertThat(folder.resolve("other")).doesNotExist();
     }
-    assertThat(start()).isEmpty();
+    assertThat(start()).hasSize(areEmpty ? listed.size() : 0);
+  }
+
+  @Test
+  void root_leaves_no_files_on_the_disks_of_a_user_whose_data_folder_is_lost() throws Exception {
+    assumeThat(System.getProperty("user.name")).isEqualTo("root");
+    var users = folder.getFileSystem().getUserPrincipalLookupService();
+    Files.setOwner(listed.getFirst().resolve("identity"), users.lookupPrincipalByName("daemon"));
+
+    assertThatThrownBy(() -> DiskFolders.open(config("new")).close())
+        .hasMessageContaining("sudo -u daemon ninebark");
+    assertThat(folder.resolve("new")).doesNotExist();
   }
 
   private Path remove(int number) {
