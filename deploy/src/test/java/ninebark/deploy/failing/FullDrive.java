@@ -43,6 +43,7 @@ record FullDrive(Shortage shortage, Site site) {
     fill();
     site.start();
     Waiting.await(Site.TIMEOUT, site.server()::isServing);
+    assertThat(Folders.list(drive().resolve("data"), ".pin-*")).as("pins").hasSize(1);
     checkShortage();
     assertThat(site.delete(Site.SMALL)).as("a deletion after a start on the full drive").isTrue();
 

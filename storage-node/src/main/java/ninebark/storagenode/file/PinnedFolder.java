@@ -85,10 +85,15 @@ public final class PinnedFolder implements AutoCloseable {
 
   /** Pins a folder that the caller has locked, for all who {@link #locate} its files. */
   public static PinnedFolder pin(Path folder) {
+    return pin(folder, Reserve.NONE);
+  }
+
+  /** Does the same, and takes the link from a reserve if the file system is full. */
+  public static PinnedFolder pin(Path folder, Reserve reserve) {
     try {
       var names = Set.copyOf(List.of(folder.toAbsolutePath().normalize(), folder.toRealPath()));
       names.forEach(LINKS::remove);
-      var link = Link.read(createLink(folder, folder));
+      var link = Link.read(createLink(folder, reserve));
       names.forEach(name -> LINKS.put(name, link));
       return new PinnedFolder(link.path, true);
     } catch (IOException | UnsupportedOperationException failure) {
@@ -105,6 +110,19 @@ public final class PinnedFolder implements AutoCloseable {
     } catch (IOException | UnsupportedOperationException failure) {
       LOG.debug("{}: cannot be pinned", folder, failure);
       return new PinnedFolder(located, false);
+    }
+  }
+
+  private static Path createLink(Path folder, Reserve reserve) throws IOException {
+    try {
+      return createLink(folder, folder);
+    } catch (IOException failure) {
+      if (Shortage.of(failure).isEmpty()) {
+        throw failure;
+      }
+      try (var _ = reserve.lendAll()) {
+        return createLink(folder, folder);
+      }
     }
   }
 

@@ -174,7 +174,7 @@ public final class RealDiskFiles implements DiskFiles {
     if (!isLocked) {
       throw new FolderInUseException(root);
     }
-    var pin = PinnedFolder.pin(root);
+    var pin = PinnedFolder.pin(root, reserve);
     pinned = pin.path();
     return () -> {
       closeAll(unfinished);

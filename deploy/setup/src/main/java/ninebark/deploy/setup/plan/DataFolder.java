@@ -124,7 +124,10 @@ public record DataFolder(Path root, Channel lock, FolderLocks diskLocks, UUID cl
       // A recovery may run beside the process that has pinned the folder.
       return new DataFolder(
           root,
-          lockFile.equals(LOCK) ? new PinnedLock(lock, PinnedFolder.pin(root)) : lock,
+          lockFile.equals(LOCK)
+              ? new PinnedLock(
+                  lock, PinnedFolder.pin(root, IndexFolder.reserve(root.resolve(INDEX))))
+              : lock,
           new FolderLocks(),
           cluster);
     } catch (IOException | RuntimeException refused) {
