@@ -64,6 +64,27 @@ public final class DeviceClasses {
     return labelled;
   }
 
+  /**
+   * Labels disks that join the present ones. Up to release 0.4.0, hard disks with Btrfs or ZFS got
+   * the class flash. Further hard disks of such a store get it too, or they would stay empty.
+   */
+  public static List<DiskLocation> labelBeside(
+      List<DiskLocation> present, List<DiskLocation> joining, PlannerConfig config)
+      throws ConfigException {
+    var flash = Optional.of(DeviceClass.FLASH.label());
+    boolean isMislabelled =
+        !present.isEmpty()
+            && present.stream()
+                .allMatch(
+                    disk ->
+                        disk.deviceClass().equals(flash)
+                            && disk.drive().deviceClass() == DeviceClass.HDD
+                            && configured(config, name -> isMatch(disk, name)).isEmpty());
+    return label(
+        joining.stream().map(disk -> isMislabelled ? disk.withDeviceClass(flash) : disk).toList(),
+        config);
+  }
+
   /** Returns the disks of a device class that are not draining; without a class, all of them. */
   public static List<DiskLocation> disksOf(ClusterMap map, Optional<String> deviceClass) {
     return map.remainingDisks().stream()

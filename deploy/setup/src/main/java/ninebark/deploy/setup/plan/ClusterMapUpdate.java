@@ -75,8 +75,9 @@ public record ClusterMapUpdate(Index index, NinebarkConfig config, DataFolder da
     }
     LOG.info("{} disks join the cluster map: {}", joining.size(), joining);
 
-    var labelled = DeviceClasses.label(joining, config.planner());
     boolean retires = !config.disks().isEmpty() && FirstFolder.getsDrives(data, current, joining);
+    var labelled =
+        DeviceClasses.labelBeside(retires ? List.of() : current.disks(), joining, config.planner());
     if (retires) {
       // The first drives of a server must be able to provide its codes.
       ClusterPlan.first(current.cluster(), labelled, config);

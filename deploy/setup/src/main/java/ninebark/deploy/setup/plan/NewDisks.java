@@ -27,7 +27,7 @@ public final class NewDisks {
       }
       var added = disks.add(map.disks(), az.isEmpty() ? smallestAz(map) : az, UUID::randomUUID);
       try {
-        return DeviceClasses.label(List.of(added), config.planner());
+        return DeviceClasses.labelBeside(map.disks(), List.of(added), config.planner());
       } catch (ConfigException ambiguous) {
         throw new IOException(ambiguous.getMessage(), ambiguous);
       }

@@ -92,6 +92,19 @@ class MixedDrivesTest {
     assertThat(place(map, "DEEP_ARCHIVE")).isEqualTo(expected);
   }
 
+  @ParameterizedTest
+  @CsvSource({"HDD, {}, flash", "FLASH, {}, hdd", "HDD, {flash: [/mnt/d0]}, hdd"})
+  void a_new_hard_disk_joins_those_that_an_earlier_release_took_for_flash(
+      DeviceClass found, String classes, String expected) throws Exception {
+    var present =
+        first(4, 0).disks().stream().map(disk -> disk.withDrive(drive(0, found, TB))).toList();
+    configure("device-classes: " + classes);
+
+    assertThat(DeviceClasses.labelBeside(present, insert(0, 1).subList(4, 5), config.planner()))
+        .extracting(DiskLocation::deviceClass)
+        .containsExactly(Optional.of(expected));
+  }
+
   @Test
   void archives_lie_on_hard_disks_even_if_flash_is_larger() throws Exception {
     insert(5, 0).replaceAll(disk -> disk.withDrive(drive(0, DeviceClass.FLASH, 30 * TB)));
