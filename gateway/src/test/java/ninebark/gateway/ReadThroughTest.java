@@ -14,11 +14,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import ninebark.gateway.conformance.SignedHttp;
+import ninebark.gateway.s3.backend.MinioCompatibility;
 import ninebark.gateway.s3.origin.Origins;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;
@@ -335,6 +338,35 @@ class ReadThroughTest {
     try (var other = newStore.sdk(TestStore.OTHER_ACCESS_KEY, TestStore.OTHER_SECRET_KEY)) {
       assertThat(statusOf(() -> other.getObjectAsBytes(r -> r.bucket(bucket).key("key"))))
           .isEqualTo(403);
+    }
+  }
+
+  @Test
+  void an_old_store_that_drops_slashes_gives_its_objects_no_further_names() throws IOException {
+    var dropsSlashes =
+        new MinioCompatibility(true, List.of(), false, true, false, Optional.empty());
+    try (var minio =
+            TestStore.start(config -> Changed.with(config, "minioCompatibility", dropsSlashes));
+        var old = minio.sdk()) {
+      old.createBucket(r -> r.bucket(bucket));
+      put(old, "secret", "old");
+      put(old, "a b//c", "listed");
+      var endpoint = URI.create("http://127.0.0.1:" + minio.port());
+      newStore
+          .origins()
+          .set(
+              found(),
+              new Origins.Address(
+                  endpoint, bucket, TestStore.ACCESS_KEY, TestStore.SECRET_KEY, ""));
+
+      var http = SignedHttp.root(newStore);
+      var alias = "/" + bucket + "//secret";
+      assertThat(http.head(alias).status()).isEqualTo(404);
+      assertThat(http.get(alias).status()).isEqualTo(404);
+      assertThat(http.put("/" + bucket + "/copy", "", "x-amz-copy-source: " + alias).status())
+          .isEqualTo(404);
+      assertThat(http.get("/" + bucket + "/a%20b//c").text()).isEqualTo("listed");
+      assertThat(list("", "", 10)).containsExactly("a b//c", "secret");
     }
   }
 

@@ -141,6 +141,9 @@ final class OriginClient {
 
   /** Returns an object's attributes; empty if the origin does not have it. */
   Optional<Found> find(ObjectKey key) throws IOException {
+    if (mayBeAlias(key) && listed(key).isEmpty()) {
+      return Optional.empty();
+    }
     try (var response = send("HEAD", path(key), Headers.EMPTY)) {
       if (response.status() == 200) {
         return Optional.of(attributes(key, response));
@@ -153,7 +156,7 @@ final class OriginClient {
   }
 
   /** Starts to read an object; empty if the origin does not have it. */
-  Optional<Opened> open(ObjectKey key) throws IOException {
+  private Optional<Opened> open(ObjectKey key) throws IOException {
     var response = send("GET", path(key), Headers.EMPTY);
     try {
       if (response.status() == 200) {
@@ -176,14 +179,11 @@ final class OriginClient {
    * keeps the fraction of its time, which only listings contain.
    */
   Optional<Opened> openToCopy(ObjectKey key) throws IOException {
-    var target =
-        "/%s?list-type=2&encoding-type=url&max-keys=1&prefix=%s"
-            .formatted(origin.bucket(), PercentCoding.encode(key.value()));
-    // The first key with this prefix is the key itself, if it exists.
-    var listed =
-        document(target).all("Contents").stream()
-            .findFirst()
-            .flatMap(first -> HttpDates.parseXml(first.required("LastModified")));
+    var entry = listed(key);
+    if (mayBeAlias(key) && entry.isEmpty()) {
+      return Optional.empty();
+    }
+    var listed = entry.flatMap(found -> HttpDates.parseXml(found.required("LastModified")));
     return open(key)
         .map(
             opened ->
@@ -191,6 +191,32 @@ final class OriginClient {
                     listed.map(opened.attributes()::withExactTime).orElse(opened.attributes()),
                     opened.body(),
                     opened.response()));
+  }
+
+  /**
+   * Returns true if the origin, or a proxy before it, may take a key for another one. MinIO, for
+   * example, serves {@code secret} as {@code /secret} too, a name that no policy here protects. So
+   * such a key exists only if the origin lists it.
+   */
+  private static boolean mayBeAlias(ObjectKey key) {
+    var path = "/" + key.value();
+    return path.contains("\\")
+        || path.contains("//")
+        || (path + "/").contains("/./")
+        || (path + "/").contains("/../");
+  }
+
+  /** Returns the entry of the origin's listing that has exactly this key. */
+  private Optional<XmlElement> listed(ObjectKey key) throws IOException {
+    var target =
+        "/%s?list-type=2&encoding-type=url&max-keys=1&prefix=%s"
+            .formatted(origin.bucket(), PercentCoding.encode(key.value()));
+    // The first key with this prefix is the key itself, if it exists.
+    return document(target).all("Contents").stream()
+        .findFirst()
+        .filter(
+            first ->
+                PercentCoding.decodeQuery(first.required("Key")).equals(Optional.of(key.value())));
   }
 
   /**
