@@ -3,6 +3,7 @@ package ninebark.gateway;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import ninebark.gateway.access.sigv2.LegacyVerifier;
 import ninebark.gateway.access.sigv4.AwsChunkedBody;
 import ninebark.gateway.access.sigv4.PayloadMode;
 import ninebark.gateway.access.sigv4.SignatureVerifier;
@@ -84,16 +85,23 @@ final class PayloadDecoder {
   }
 
   /**
-   * Adds the headers that a presigned URL carries in its query, where they are signed as well. A
-   * checksum in the query is ignored: the presigner computed it before the body was known.
+   * Adds the headers that a presigned URL carries in its query, where they are signed as well. In
+   * version 4, a checksum in the query is ignored: the presigner computed it before the body was
+   * known.
+   *
+   * @param isLegacy true for version 2, whose signature is the same for a header and a parameter.
+   *     So all that it covers must have an effect in both places
    */
-  static Headers withHoisted(Headers headers, QueryParameters query) {
+  static Headers withHoisted(Headers headers, QueryParameters query, boolean isLegacy) {
     var hoisted = Headers.builder();
     for (var parameter : query.all()) {
       var name = Texts.lowerCase(parameter.name());
-      if (name.startsWith("x-amz-")
+      boolean isHeader =
+          isLegacy
+              ? LegacyVerifier.isSignedHeader(name)
+              : name.startsWith("x-amz-") && Checksums.byHeader(name).isEmpty();
+      if (isHeader
           && !OF_SIGNATURE.contains(name)
-          && Checksums.byHeader(name).isEmpty()
           && !name.equals("x-amz-sdk-checksum-algorithm")
           && !headers.has(name)) {
         hoisted.add(name, HeaderText.toValue(name, parameter.value()));

@@ -295,7 +295,7 @@ final class RequestPipeline implements HttpService {
     }
     var headers = exchange.headers();
     if (verified.map(VerifiedSignature::presigned).orElse(false)) {
-      headers = PayloadDecoder.withHoisted(headers, query);
+      headers = PayloadDecoder.withHoisted(headers, query, verified.orElseThrow().legacy());
       // With x-amz-copy-source in its query, the request is a copy, and not an empty upload.
       operation = Router.route(exchange.method(), address, query, headers);
       accessRecord.operation = Optional.of(operation);

@@ -77,7 +77,17 @@ class LegacySignatureTest {
   }
 
   private static String presigned(String method, String resource, Instant expires) {
-    var toSign = method + "\n\n\n" + expires.getEpochSecond() + "\n" + resource;
+    return presigned(method, "", "", resource, expires);
+  }
+
+  /**
+   * Returns the signature of a link.
+   *
+   * @param rest the lines of the {@code x-amz-*} headers, and the resource
+   */
+  private static String presigned(
+      String method, String md5, String type, String rest, Instant expires) {
+    var toSign = String.join("\n", method, md5, type, "" + expires.getEpochSecond(), rest);
     return "AWSAccessKeyId="
         + TestStore.ACCESS_KEY
         + "&Expires="
@@ -248,6 +258,52 @@ class LegacySignatureTest {
             plain.put(target + "&" + header.replace(": ", "=").replace("/", "%2F"), "x").outcome())
         .isEqualTo("403 SignatureDoesNotMatch");
     assertThat(SignedHttp.root(store).head("/legacy/added").status()).isEqualTo(404);
+  }
+
+  @Test
+  void the_digest_and_the_type_in_a_link_hold_without_their_headers() {
+    var md5 = "dV+FwnI7s5OBxzeaYEFg2A==";
+    var sha256 = "dw5gdiTWiSZcpsRIhNCAfZsFTSPEc8EGxyvp3gi3N2w=";
+    var path = "/legacy/pinned";
+    var common = path + "?content-type=image%2Fpng&";
+    var checksum = "x-amz-checksum-sha256";
+    for (var link :
+        List.of(
+            common
+                + ("content-md5=" + PercentCoding.encode(md5) + "&")
+                + presigned("PUT", md5, "image/png", path, soon()),
+            common
+                + (checksum + "=" + PercentCoding.encode(sha256) + "&")
+                + presigned(
+                    "PUT", "", "image/png", checksum + ":" + sha256 + "\n" + path, soon()))) {
+      assertThat(plain.put(link, "evil").outcome()).isEqualTo("400 BadDigest");
+      assertThat(plain.put(link, "good").outcome()).isEqualTo("200");
+      assertThat(SignedHttp.root(store).head(path).header("content-type")).isEqualTo("image/png");
+    }
+  }
+
+  /** Each query has the string to sign of the link, but lacks one of its restrictions. */
+  @ParameterizedTest
+  @CsvSource({
+    "PUT, x-amz-meta-a:1|x-amz-tagging:q=1|/legacy/merged, x-amz-meta-a%3A1%0Ax-amz-tagging=q%3D1",
+    "PUT, x-amz-tagging:q=a:b|/legacy/merged, x-amz-tagging%3Aq%3Da=b",
+    "PUT, x-amz-date:1|x-amz-tagging:q=1|/legacy/merged, x-amz-date=1%0Ax-amz-tagging%3Aq%3D1",
+    "GET, /legacy/there?response-expires=0&versionId=7, response-expires=0%26versionId%3D7",
+    "GET, /legacy/there?response-expires=0&tagging, response-expires=0%26tagging",
+  })
+  void a_parameter_of_a_link_cannot_swallow_the_next(String method, String signed, String query) {
+    var path = method.equals("PUT") ? "/legacy/merged?" : "/legacy/there?";
+    var link = path + query + "&" + presigned(method, signed.replace('|', '\n'), soon());
+    assertThat(plain.send(method, link, new byte[0]).outcome()).isEqualTo("400 InvalidArgument");
+  }
+
+  @Test
+  void the_file_name_in_a_link_may_have_an_ampersand() {
+    var name = "attachment; filename=terms&policy.pdf";
+    var parameter = "/legacy/there?response-content-disposition=";
+    var link = parameter + PercentCoding.encode(name) + "&";
+    assertThat(plain.get(link + presigned("GET", parameter + name, soon())).text())
+        .isEqualTo("it is");
   }
 
   @Test

@@ -7,6 +7,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
+import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.message.QueryParameters;
@@ -124,6 +127,27 @@ public final class LegacyStringToSign {
     for (int i = 0; i < subResources.size(); i++) {
       text.append(i == 0 ? '?' : '&').append(subResources.get(i).spelling());
     }
+  }
+
+  /**
+   * Refuses a value that looks like two signed parameters. Values are signed decoded, so the holder
+   * of a link could otherwise remove {@code versionId} by moving it into the value before it.
+   */
+  static void requireSeparateParameters(QueryParameters query) {
+    for (var parameter : signedParameters(query).all()) {
+      if (Stream.of(parameter.value().split("&", -1))
+          .skip(1)
+          .anyMatch(piece -> SIGNED.contains(piece.split("=", 2)[0]))) {
+        throw ambiguous(parameter.name());
+      }
+    }
+  }
+
+  /** Returns the error for a parameter whose part of the string to sign could also mean others. */
+  static S3Exception ambiguous(String name) {
+    return S3Error.INVALID_ARGUMENT.because(
+        "A signature of version 2 cannot tell the parameter %s from several parameters. Please use AWS4-HMAC-SHA256."
+            .formatted(PercentCoding.encode(name)));
   }
 
   /** Returns the UTF-8 encoding of a text with one char per byte, like header values. */

@@ -60,6 +60,7 @@ public record LegacyVerifier(AccessKeys accessKeys) {
       Instant now) {
     boolean presigned = isPresigned(query);
     var claim = presigned ? inQuery(query, headers, now) : inHeader(headers, now);
+    LegacyStringToSign.requireSeparateParameters(query);
     var effectiveHeaders = presigned ? withHoisted(headers, query) : headers;
     var accessKey = accessKey(claim.accessKeyId(), effectiveHeaders.first("x-amz-security-token"));
     var secret = accessKey.secret();
@@ -226,13 +227,19 @@ public record LegacyVerifier(AccessKeys accessKeys) {
     var hoisted = Headers.builder();
     for (Parameter parameter : query.all()) {
       var name = Texts.lowerCase(parameter.name());
-      boolean header =
-          name.startsWith("x-amz-") || name.equals("content-md5") || name.equals("content-type");
-      if (header && !headers.has(name)) {
+      if (isSignedHeader(name) && !headers.has(name)) {
+        if (name.contains(":") || name.contains("\n") || parameter.value().contains("\n")) {
+          throw LegacyStringToSign.ambiguous(name);
+        }
         hoisted.add(name, Headers.utf8(parameter.value()));
       }
     }
     return hoisted.count() == 0 ? headers : headers.and(hoisted.build());
+  }
+
+  /** Returns true if the signature covers the header with this name, which is in lower case. */
+  public static boolean isSignedHeader(String name) {
+    return name.startsWith("x-amz-") || name.equals("content-md5") || name.equals("content-type");
   }
 
   /** Returns the HMAC-SHA1 in base64, over one byte per char. */
