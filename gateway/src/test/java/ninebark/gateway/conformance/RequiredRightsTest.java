@@ -16,6 +16,7 @@ import software.amazon.awssdk.services.iam.IamClient;
 /** Requests that need other rights besides that of their own operation. */
 class RequiredRightsTest {
   private static final String USER = "limited";
+  private static final String NOTE = "?annotation&annotationName=note";
   private static final String MINIO = "user-agent: MinIO (linux; amd64) minio-go/v7";
 
   private static TestStore store;
@@ -102,6 +103,62 @@ class RequiredRightsTest {
     assertThat(rename("tagged", "to/b")).isEqualTo(403);
     assertThat(root.put("/rights/tagged", "x").status()).isEqualTo(200);
     assertThat(rename("tagged", "to/b")).isEqualTo(200);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"s3:GetObjectAnnotation, rights/noted", "s3:PutObjectAnnotation, rights/to/*"})
+  void a_rename_needs_the_rights_for_the_annotations_that_it_moves(String denied, String resource) {
+    assertThat(root.put("/rights/noted", "x").status()).isEqualTo(200);
+    assertThat(root.put("/rights/noted" + NOTE, "secret").status()).isEqualTo(200);
+    deny(denied, resource, "");
+    assertThat(rename("noted", "to/n")).isEqualTo(403);
+    assertThat(root.put("/rights/noted", "x").status()).isEqualTo(200);
+    assertThat(rename("noted", "to/n")).isEqualTo(200);
+  }
+
+  @Test
+  void a_rename_needs_the_right_for_the_acl_that_it_moves() {
+    assertThat(root.put("/shared", "", "x-amz-object-ownership: ObjectWriter").status())
+        .isEqualTo(200);
+    var grant = "x-amz-grant-read: id=" + TestStore.OTHER.value();
+    var source = "x-amz-rename-source: /shared/own";
+    deny("s3:PutObjectAcl", "shared/closed/*", "");
+    assertThat(user.put("/shared/own", "x", grant).status()).isEqualTo(200);
+    assertThat(user.put("/shared/closed/a?renameObject", "", source).status()).isEqualTo(403);
+    assertThat(user.put("/shared/open/a?renameObject", "", source).status()).isEqualTo(200);
+    assertThat(user.put("/shared/own", "x").status()).isEqualTo(200);
+    assertThat(user.put("/shared/closed/a?renameObject", "", source).status()).isEqualTo(200);
+  }
+
+  @Test
+  void a_denial_by_the_tags_of_an_object_holds_for_its_annotations() {
+    assertThat(root.put("/rights/classified", "x", "x-amz-tagging: class=secret").status())
+        .isEqualTo(200);
+    assertThat(root.put("/rights/ordinary", "x").status()).isEqualTo(200);
+    deny("s3:*", "rights/*", "\"StringEquals\": {\"s3:ExistingObjectTag/class\": \"secret\"}");
+    assertThat(useAnnotations("/rights/classified", "")).containsOnly(403);
+    assertThat(useAnnotations("/rights/ordinary", "")).containsExactly(200, 200, 200, 204);
+  }
+
+  @Test
+  void the_annotations_of_a_version_need_the_rights_for_versions() {
+    TestBuckets.makeVersioned(store, root, "history");
+    var version = "&versionId=" + root.put("/history/a", "old").header("x-amz-version-id");
+    assertThat(root.put("/history/a", "new").status()).isEqualTo(200);
+    deny("s3:*ObjectVersion*", "history/*", "");
+    assertThat(useAnnotations("/history/a", version)).containsOnly(403);
+    assertThat(useAnnotations("/history/a", "")).containsExactly(200, 200, 200, 204);
+    deny("s3:*ObjectAnnotation*", "history/*", "");
+    assertThat(useAnnotations("/history/a", version)).containsExactly(200, 200, 200, 204);
+  }
+
+  /** Writes, reads, lists and deletes an annotation, and returns each status. */
+  private static List<Integer> useAnnotations(String path, String version) {
+    return List.of(
+        user.put(path + NOTE + version, "text").status(),
+        user.get(path + NOTE + version).status(),
+        user.get(path + "?annotation" + version).status(),
+        user.send("DELETE", path + NOTE + version, new byte[0]).status());
   }
 
   @Test

@@ -310,6 +310,10 @@ public enum S3Operation {
       case GET_OBJECT_TAGGING -> "s3:GetObjectVersionTagging";
       case PUT_OBJECT_TAGGING -> "s3:PutObjectVersionTagging";
       case DELETE_OBJECT_TAGGING -> "s3:DeleteObjectVersionTagging";
+      case GET_OBJECT_ANNOTATION -> "s3:GetObjectVersionAnnotation";
+      case PUT_OBJECT_ANNOTATION -> "s3:PutObjectVersionAnnotation";
+      case DELETE_OBJECT_ANNOTATION -> "s3:DeleteObjectVersionAnnotation";
+      case LIST_OBJECT_ANNOTATIONS -> "s3:ListObjectVersionAnnotations";
       case GET_OBJECT_ACL -> "s3:GetObjectVersionAcl";
       case PUT_OBJECT_ACL -> "s3:PutObjectVersionAcl";
       default -> action;

@@ -5,21 +5,25 @@ import static ninebark.gateway.protocol.request.S3Operation.COPY_OBJECT;
 import static ninebark.gateway.protocol.request.S3Operation.CREATE_BUCKET;
 import static ninebark.gateway.protocol.request.S3Operation.CREATE_MULTIPART_UPLOAD;
 import static ninebark.gateway.protocol.request.S3Operation.DELETE_OBJECT;
+import static ninebark.gateway.protocol.request.S3Operation.DELETE_OBJECT_ANNOTATION;
 import static ninebark.gateway.protocol.request.S3Operation.DELETE_OBJECT_TAGGING;
 import static ninebark.gateway.protocol.request.S3Operation.GET_OBJECT;
 import static ninebark.gateway.protocol.request.S3Operation.GET_OBJECT_ACL;
+import static ninebark.gateway.protocol.request.S3Operation.GET_OBJECT_ANNOTATION;
 import static ninebark.gateway.protocol.request.S3Operation.GET_OBJECT_ATTRIBUTES;
 import static ninebark.gateway.protocol.request.S3Operation.GET_OBJECT_TAGGING;
 import static ninebark.gateway.protocol.request.S3Operation.HEAD_OBJECT;
 import static ninebark.gateway.protocol.request.S3Operation.LIST_MULTIPART_UPLOADS;
 import static ninebark.gateway.protocol.request.S3Operation.LIST_OBJECTS;
 import static ninebark.gateway.protocol.request.S3Operation.LIST_OBJECTS_V2;
+import static ninebark.gateway.protocol.request.S3Operation.LIST_OBJECT_ANNOTATIONS;
 import static ninebark.gateway.protocol.request.S3Operation.LIST_OBJECT_VERSIONS;
 import static ninebark.gateway.protocol.request.S3Operation.POST_OBJECT;
 import static ninebark.gateway.protocol.request.S3Operation.PUT_BUCKET_ACL;
 import static ninebark.gateway.protocol.request.S3Operation.PUT_BUCKET_TAGGING;
 import static ninebark.gateway.protocol.request.S3Operation.PUT_OBJECT;
 import static ninebark.gateway.protocol.request.S3Operation.PUT_OBJECT_ACL;
+import static ninebark.gateway.protocol.request.S3Operation.PUT_OBJECT_ANNOTATION;
 import static ninebark.gateway.protocol.request.S3Operation.PUT_OBJECT_LEGAL_HOLD;
 import static ninebark.gateway.protocol.request.S3Operation.PUT_OBJECT_RETENTION;
 import static ninebark.gateway.protocol.request.S3Operation.PUT_OBJECT_TAGGING;
@@ -236,7 +240,11 @@ public enum ConditionKey {
           PUT_OBJECT_ACL,
           GET_OBJECT_TAGGING,
           PUT_OBJECT_TAGGING,
-          DELETE_OBJECT_TAGGING),
+          DELETE_OBJECT_TAGGING,
+          GET_OBJECT_ANNOTATION,
+          PUT_OBJECT_ANNOTATION,
+          DELETE_OBJECT_ANNOTATION,
+          LIST_OBJECT_ANNOTATIONS),
       (each, key) -> valuesOf(each.resource().objectTags(), key)),
   /** Tags of the bucket, if attribute-based access control is enabled. */
   RESOURCE_TAG(

@@ -145,6 +145,15 @@ final class RenameObject implements Operation {
       var tagging = access.withAction(S3Operation.PUT_OBJECT_TAGGING.action());
       var _ = backend.authorizer().authorize(upload, tagging);
     }
+    if (info.annotationCount() > 0) {
+      source.authorize(request, backend, S3Operation.GET_OBJECT_ANNOTATION, found);
+      var annotating = access.withAction(S3Operation.PUT_OBJECT_ANNOTATION.action());
+      var _ = backend.authorizer().authorize(upload, annotating);
+    }
+    if (!info.grants().isEmpty() && backend.documents().ownership(found.bucket()).allowsAcls()) {
+      var granting = access.withAction(S3Operation.PUT_OBJECT_ACL.action());
+      var _ = backend.authorizer().authorize(upload, granting);
+    }
   }
 
   private static Headers.Builder headersWithout(S3Request request, Predicate<String> isLeftOut) {
