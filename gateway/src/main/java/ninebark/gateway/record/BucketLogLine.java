@@ -180,6 +180,8 @@ public record BucketLogLine(
           exchange
               .headers()
               .first("x-amz-decoded-content-length")
+              // Only the decoder of chunks checks this header, and other uploads may send it too.
+              .filter(text -> Texts.isDigits(text, 18))
               .map(Long::parseLong)
               .orElse(exchange.bodyLength().orElse(-1));
       default -> -1;

@@ -117,6 +117,13 @@ class BucketLoggingTest {
   }
 
   @Test
+  void a_malformed_length_does_not_keep_an_upload_out_of_the_log() throws InterruptedException {
+    assertThat(root.put("/watched?logging", logging("logs", "web/", "")).status()).isEqualTo(200);
+    root.put("/watched/stealthy", "hello", "x-amz-decoded-content-length: many");
+    assertThat(lineOf("PUT.OBJECT stealthy ")).contains(" 200 - - 5 ");
+  }
+
+  @Test
   void each_key_of_a_request_for_several_has_a_line_of_its_own() throws InterruptedException {
     assertThat(root.put("/watched?logging", logging("logs", "web/", "")).status()).isEqualTo(200);
     try (var s3 = store.sdk()) {
