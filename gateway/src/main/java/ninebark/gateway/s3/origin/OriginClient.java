@@ -208,9 +208,10 @@ final class OriginClient {
 
   /** Returns the entry of the origin's listing that has exactly this key. */
   private Optional<XmlElement> listed(ObjectKey key) throws IOException {
+    // Asked for only one key, MinIO looks the prefix up as an object, and so confirms an alias.
     var target =
-        "/%s?list-type=2&encoding-type=url&max-keys=1&prefix=%s"
-            .formatted(origin.bucket(), PercentCoding.encode(key.value()));
+        "/%s?list-type=2&encoding-type=url&max-keys=%d&prefix=%s"
+            .formatted(origin.bucket(), mayBeAlias(key) ? 2 : 1, PercentCoding.encode(key.value()));
     // The first key with this prefix is the key itself, if it exists.
     return document(target).all("Contents").stream()
         .findFirst()
