@@ -95,7 +95,8 @@ final class LimitedBody<T> implements BodyHandler<Void>, BodySubscriber<Void>, A
       return;
     }
     int bytes = pieces.stream().mapToInt(ByteBuffer::remaining).sum();
-    boolean isCut = isError && bytes > MAX_ERROR_BYTES - errorBytes;
+    // At the limit, a further piece would be empty, which the JDK's receivers do not expect.
+    boolean isCut = isError && bytes >= MAX_ERROR_BYTES - errorBytes;
     if (isError) {
       bytes = Math.min(bytes, MAX_ERROR_BYTES - errorBytes);
       errorBytes += bytes;
