@@ -22,6 +22,8 @@ import java.util.Optional;
 import java.util.Set;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.file.FolderInUseException;
+import ninebark.storagenode.file.FolderLocks;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -96,6 +98,13 @@ public final class MachineCalls {
   public static FileLock tryLock(FileChannel channel) throws IOException {
     machine().ifPresent(machine -> machine.own(channel));
     return channel.tryLock();
+  }
+
+  /** These locks bypass Java's channels, and a crash must release them too. */
+  @Replaces(OF_STORE + "FolderLocks")
+  public static void add(FolderLocks locks, Path folder) throws FolderInUseException {
+    machine().ifPresent(machine -> machine.own(locks));
+    locks.add(folder);
   }
 
   @Replaces(FILES)

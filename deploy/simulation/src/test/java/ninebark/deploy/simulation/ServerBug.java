@@ -20,19 +20,19 @@ enum ServerBug {
 
   /** As in release 0.4.0, a server with its own index starts with however few of its drives. */
   TWO_PARTIAL_STARTS(
-      "is not linearizable|is missing|is back|kept-history",
+      "is not linearizable|is missing|is back|kept-history|was refused: 404",
       new Edit(
           "metadata/src/main/java/ninebark/metadata/mirror/StartDecision.java",
           "if (newest.equals(MirrorSet.NONE)) {",
           "if (newest.equals(MirrorSet.NONE) || isReplicaCurrent) {")),
 
-  /** The files of the disks are never fsynced, which only a power cut can show. */
+  /** The containers are never fsynced, which only a power cut can show. */
   UNSYNCED_DISKS(
-      "is lost|are lost|objects are unreadable",
+      "is lost|are lost|objects are unreadable|on \\d+ disks, -\\d+ drives",
       new Edit(
           "storage-node/src/main/java/ninebark/storagenode/file/RealDiskFile.java",
           "channel.force(false);",
-          ""));
+          "if (!path.toString().endsWith(\".nbc\")) channel.force(false);"));
 
   private record Edit(String source, String correct, String wrong) {}
 

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.file.FolderLocks;
 import org.rocksdb.RocksDBException;
 
 /**
@@ -49,6 +50,7 @@ final class SimulatedMachine {
 
   private final Scheduler scheduler;
   private final List<FileChannel> channels = new ArrayList<>();
+  private final List<FolderLocks> folderLocks = new ArrayList<>();
 
   /** The number of writes and fsyncs until the planned crash, if it is positive. */
   private int changesLeft;
@@ -124,6 +126,10 @@ final class SimulatedMachine {
     return table.toString();
   }
 
+  void own(FolderLocks locks) {
+    folderLocks.add(locks);
+  }
+
   void own(FileChannel channel) {
     channels.removeIf(one -> !one.isOpen());
     channels.add(channel);
@@ -179,6 +185,8 @@ final class SimulatedMachine {
       channel.close();
     }
     channels.clear();
+    folderLocks.forEach(FolderLocks::close);
+    folderLocks.clear();
     try {
       databases.crash();
       for (var name : PROCESS_STATE) {
