@@ -16,6 +16,8 @@ import ninebark.erasure.Scheme;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
@@ -61,6 +63,34 @@ class HandoffDisksTest {
           .ifPresent(disk -> targets.merge(disk, 1, Integer::sum));
     }
     return targets;
+  }
+
+  @Test
+  void a_shortened_stripe_counts_only_the_disks_that_get_one_of_its_shards() {
+    var map = map(2, 2);
+    var group = map.groups().getFirst();
+
+    assertThat(new WriteSafety(map, group).holders(1, _ -> true))
+        .map(Optional::orElseThrow)
+        .containsExactly(group.disks().getFirst(), group.disks().get(6), group.disks().get(7));
+  }
+
+  @Test
+  void a_handoff_disk_that_is_offline_does_not_take_the_position_of_a_failed_disk() {
+    var map = map(2, 2);
+    var group = map.groups().getFirst();
+    var failed = group.disks().getFirst();
+    var usable = without(map, map.location(failed).orElseThrow().az());
+    var before = HandoffDisks.assign(map, usable, usable.negate());
+    var offline = before.orElseThrow().groups().getFirst().handoffDisk(0).orElseThrow();
+    var marked = (Relocation.Result.Planned) FailedDisks.markFailed(before.get(), Set.of(failed));
+    var up = new DiskStatus(DiskState.UP, Optional.empty(), 1000, 0, 1000, 0, 0, 1, 0);
+
+    var after =
+        FailedDisks.replaceFailed(
+            marked.map(), disk -> Set.of(failed, offline).contains(disk) ? DiskStatus.OFFLINE : up);
+
+    assertThat(after.orElseThrow().groups().getFirst().disks()).doesNotContain(failed, offline);
   }
 
   @Test
