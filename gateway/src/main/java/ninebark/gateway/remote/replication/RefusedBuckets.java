@@ -21,14 +21,7 @@ final class RefusedBuckets {
   private volatile boolean isComplete;
 
   void add(BucketPair pair, String reason, Instant now) {
-    failures.compute(
-        pair.id(),
-        (_, before) ->
-            new ChangeSender.Failure(
-                pair.bucket().name().value(),
-                pair.target().arn(),
-                before == null ? now : before.since(),
-                reason));
+    pair.addFailureTo(failures, reason, now);
   }
 
   /** Ends a round in which only the pairs with these ids were refused. */

@@ -204,14 +204,7 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
             ? "the comparison is refused: " + refused.reason()
             : Failures.describe(failed);
     boolean isNew = !failures.containsKey(pair.id());
-    failures.compute(
-        pair.id(),
-        (_, before) ->
-            new ChangeSender.Failure(
-                pair.bucket().name().value(),
-                pair.target().arn(),
-                before == null ? clock.instant() : before.since(),
-                reason));
+    pair.addFailureTo(failures, reason, clock.instant());
     if (isNew) {
       index.activity().noteDemand();
     }
