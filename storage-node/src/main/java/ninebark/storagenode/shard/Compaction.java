@@ -126,7 +126,7 @@ final class Compaction {
     } catch (IOException failure) {
       LOG.warn("{}: container {} cannot be read for its compaction", description, number, failure);
       remaining.clear();
-      // That visit writes the container's row again, which makes it a candidate once more.
+      // The reclaimer's retry rewrites the container's statistics, so compaction selects it again.
       reclaimer.lock.lock();
       try {
         reclaimer.revisit(number);

@@ -194,9 +194,10 @@ final class OriginClient {
   }
 
   /**
-   * Returns true if the origin, or a proxy before it, may take a key for another one. MinIO, for
-   * example, serves {@code secret} as {@code /secret} too, a name that no policy here protects. So
-   * such a key exists only if the origin lists it.
+   * Returns true if path normalization at the origin, or at a proxy in front of it, may turn this
+   * key into another key. MinIO, for example, answers a request for {@code /secret} with the object
+   * {@code secret}, which would bypass a policy on that name. So such a key counts as existing only
+   * if the origin lists it.
    */
   private static boolean mayBeAlias(ObjectKey key) {
     var path = "/" + key.value();

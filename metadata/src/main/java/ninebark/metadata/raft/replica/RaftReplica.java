@@ -196,7 +196,9 @@ final class RaftReplica implements AutoCloseable {
 
   private final RaftClientAsynchronousProtocol direct;
 
-  /** True if the newest file of the log came from the reserve, which lasts for only a few. */
+  /**
+   * True if the newest log segment was allocated from the reserve, which has room for only a few.
+   */
   private volatile boolean livesOnReserve;
 
   private final RaftServer.Division division;
