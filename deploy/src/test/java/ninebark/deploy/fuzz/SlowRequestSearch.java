@@ -446,8 +446,12 @@ public final class SlowRequestSearch implements Callable<List<String>> {
   private static int sendToAdmin(URI admin, RequestText request) {
     var words = request.head().getFirst().split("[ ?]", 3);
     var parameters = new HashMap<String, String>();
-    QueryParameters.parse(words.length > 2 ? words[2] : "", 100)
-        .ifPresent(query -> query.all().forEach(each -> parameters.put(each.name(), each.value())));
+    var query = QueryParameters.parse(words.length > 2 ? words[2] : "", Integer.MAX_VALUE);
+    if (query.isEmpty()) {
+      // The client cannot send an invalid encoding, and without its query it is another request.
+      return 400;
+    }
+    query.get().all().forEach(each -> parameters.put(each.name(), each.value()));
     var client = new AdminClient(admin, Optional.empty(), () -> TestStore.ROOT);
     try {
       var _ =
