@@ -310,6 +310,15 @@ class LargeDrivesTest {
     assertThat(filled(map, 80).view().text(false)).contains("at 90 MB/s (measured)");
   }
 
+  @Test
+  void the_status_names_the_assumed_rate_of_a_rebuild_until_one_is_measured() throws Exception {
+    var map = drives(8, DeviceClass.HDD, 16);
+    assertThat(filled(map, 80).status().figures().orElseThrow().assumedRebuildRate())
+        .contains(150_000_000L);
+    measure(90);
+    assertThat(filled(map, 80).status().figures().orElseThrow().assumedRebuildRate()).isEmpty();
+  }
+
   private double nines(ClusterMap map) {
     return filled(map, 80).status().figures().orElseThrow().nines();
   }

@@ -332,11 +332,14 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
 
   private DurabilityStatus.Figures figures(LiveClaims.Snapshot now, LiveClaims.ClassClaim one) {
     var inOneAz = Nines.ofYearlyLoss(one.lossPerYear() + LiveClaims.ASSUMED_AZ_LOSSES_PER_YEAR);
+    var rebuilds = now.rebuilds();
     return new DurabilityStatus.Figures(
         one.nines().value(),
         one.ninesWithAzLoss().orElse(inOneAz).value(),
         new GoalAdvice(now, one, config).textForAzLoss(),
-        Optional.of(DriveNotes.of(now.map().activeDomains())));
+        Optional.of(DriveNotes.of(now.map().activeDomains())),
+        Optional.of((long) one.longTerm().missingTime().bytesPerSecond())
+            .filter(_ -> rebuilds.disks().size() > 1 && !rebuilds.isMeasured()));
   }
 
   LiveView view() throws IOException {

@@ -32,9 +32,15 @@ public record DurabilityStatus(
    * @param ninesWithAzLoss if AZs can be destroyed too; a single server is one AZ
    * @param advice the way to raise the latter, if it is below the goal
    * @param drives lines on the drives that were counted, and on what was assumed about them
+   * @param assumedRebuildRate in bytes per second; empty if the store has measured a rebuild, or
+   *     has only one drive
    */
   public record Figures(
-      double nines, double ninesWithAzLoss, Optional<String> advice, Optional<String> drives) {}
+      double nines,
+      double ninesWithAzLoss,
+      Optional<String> advice,
+      Optional<String> drives,
+      Optional<Long> assumedRebuildRate) {}
 
   /**
    * Storage classes that are below their goal even if no shard is missing, and the cheapest way up.

@@ -373,7 +373,11 @@ public final class StatusReport {
         + " nines against failing drives"
         + (status.hasLocalDisks()
             ? ""
-            : ", " + new Nines(figures.ninesWithAzLoss()) + " if AZs can be destroyed");
+            : ", " + new Nines(figures.ninesWithAzLoss()) + " if AZs can be destroyed")
+        + figures
+            .assumedRebuildRate()
+            .map(rate -> ", assuming rebuilds at " + Math.round(rate / 1e6) + " MB/s")
+            .orElse("");
   }
 
   private static String dailyReencoding(StatusView.DailyReencoding run, Instant now) {

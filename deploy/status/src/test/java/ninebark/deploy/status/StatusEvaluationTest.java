@@ -1140,7 +1140,11 @@ class StatusEvaluationTest {
                         List.of(below),
                         Optional.of(
                             new DurabilityStatus.Figures(
-                                13.29, 8.47, Optional.of("only a second site"), Optional.empty())),
+                                13.29,
+                                8.47,
+                                Optional.of("only a second site"),
+                                Optional.empty(),
+                                Optional.of(60_000_000L))),
                         Set.of(),
                         Optional.empty()));
     assertThat(details(StatusView.of("", evaluated(), Optional.empty(), Optional.empty())))
@@ -1149,7 +1153,7 @@ class StatusEvaluationTest {
             "a failed drive takes about 26 h to rebuild",
             "the durability of COLD is 9.4 nines, below the goal of 11.0",
             "-> add 1 disk",
-            "13.2 nines against failing drives, 8.4 if AZs can be destroyed",
+            "13.2 nines against failing drives, 8.4 if AZs can be destroyed, assuming rebuilds at 60 MB/s",
             "-> only a second site");
   }
 
