@@ -38,6 +38,9 @@ public record DiskStatus(
   /** The status of a disk that is offline for an unknown reason. */
   public static final DiskStatus OFFLINE = offline(Optional.empty());
 
+  /** The heap that the process of a disk needs for each of its containers. */
+  public static final int HEAP_BYTES_PER_CONTAINER = 90;
+
   /** Deleted data is freed early on disks with less free space than this. */
   private static final long MAX_LOW_SPACE_BYTES = 16L << 30;
 

@@ -73,6 +73,7 @@ import ninebark.deploy.setup.plan.Planning;
 import ninebark.deploy.status.ConfiguredClass;
 import ninebark.deploy.status.Finding;
 import ninebark.deploy.status.FindingText;
+import ninebark.deploy.status.HeapUse;
 import ninebark.deploy.status.KeyStatus;
 import ninebark.deploy.status.MachineSpace;
 import ninebark.deploy.status.MemberStatus;
@@ -116,6 +117,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.planner.StorePlanner;
+import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.trust.ProcessRole;
 import ninebark.storagenode.wire.StorageNodes;
 
@@ -331,6 +333,8 @@ final class StoreAdmin {
     var found =
         new ArrayList<>(alerter.findings(data.map.get().activeDomains().drives().size() > 1));
     settings.ifPresent(shared -> found.addAll(shared.findings()));
+    long containerCount = data.ownDisks().map(LocalDisks::containerCount).orElse(0L);
+    new HeapUse(containerCount, Runtime.getRuntime().maxMemory()).finding().ifPresent(found::add);
     return found;
   }
 

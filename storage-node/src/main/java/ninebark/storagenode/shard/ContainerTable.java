@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.file.Closing;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
@@ -21,7 +22,8 @@ import ninebark.storagenode.file.DiskFiles;
  *
  * <p>A drive of 20 TB has 75,000 full containers, and several times as many once they have holes.
  * So no write, status or round of maintenance may visit them all. Each change of a container
- * adjusts the totals and the queues instead. The heap holds about 90 bytes for a container.
+ * adjusts the totals and the queues instead. Each container takes {@link
+ * DiskStatus#HEAP_BYTES_PER_CONTAINER} of the heap.
  *
  * <p>Threads: the disk's writer, unless stated otherwise.
  */

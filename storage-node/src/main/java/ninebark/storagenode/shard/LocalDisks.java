@@ -932,6 +932,11 @@ public final class LocalDisks implements Disks {
         .orElse(DeviceClass.FLASH);
   }
 
+  /** Returns the number of containers on the disks that are online, without touching a drive. */
+  public long containerCount() {
+    return all().stream().mapToLong(ShardStore::containerCount).sum();
+  }
+
   /** Returns all disks that are online. */
   @Override
   public List<ShardStore> all() {

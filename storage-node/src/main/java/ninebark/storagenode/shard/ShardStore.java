@@ -328,6 +328,10 @@ public final class ShardStore implements ShardDisk, DiskInspector {
         (long) metrics.damaged.count());
   }
 
+  int containerCount() {
+    return log.containers().totals().containerCount();
+  }
+
   @Override
   public ShardAppend append(ShardLabel label, MemorySegment bytes, Deadline deadline)
       throws IOException {

@@ -469,6 +469,13 @@ public enum FindingText {
       "give all gateways the same values, and restart those that you have changed",
       PUBLIC,
       PRIVATE),
+  MEMORY_SHORT(
+      Level.WARNING,
+      Category.OTHER,
+      "this server is running out of memory[: the list of its containers takes {140 MiB} of a heap of {256 MiB}]",
+      "give its machine or container twice as much memory, and restart the server",
+      PUBLIC,
+      PUBLIC),
   ONLY_ON_GATEWAYS(
       Level.OK,
       Category.NONE,

@@ -122,7 +122,8 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
    * @param refused returns the access logs and inventories that their target buckets refuse
    * @param backup returns the state of the backup, if there is one
    * @param sites returns the state of the replication to and from second sites
-   * @param ofProcess returns the findings about the alerts and the settings of this process
+   * @param ofProcess returns the findings about the alerts, the settings and the heap of this
+   *     process
    */
   public record Sources(
       CurrentClusterMap map,
