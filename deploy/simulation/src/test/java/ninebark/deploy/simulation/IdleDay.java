@@ -220,14 +220,17 @@ final class IdleDay {
 
   private void checkFaults() throws Exception {
     provider.host.kill();
-    source.beginCounting();
     pass(Activity.CHECK_INTERVAL);
     softly.assertThat(source.metric("ninebark_backup_problems")).isPositive();
     softly.assertThat(source.metric("ninebark_tier_problems")).isPositive();
+    // Recording the faults has caused a snapshot of the index, with an entry for each of its files.
+    // Their number depends on the threads of RocksDB, so only the next hour is counted.
+    source.beginCounting();
+    pass(Activity.CHECK_INTERVAL);
     softly
         .assertThat(source.entryCount())
-        .as("entries while the provider is offline")
-        .isLessThan(40);
+        .as("entries while the provider stays offline")
+        .isLessThan(10);
 
     plain.loseDisk();
     sleeping.loseDisk();
