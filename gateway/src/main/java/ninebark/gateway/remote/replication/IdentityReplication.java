@@ -50,6 +50,20 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
   /** Written before the first target is added. */
   private BooleanSupplier isBackgroundLeader = () -> false;
 
+  /** Written before the first target is added. */
+  private Sites sites = _ -> false;
+
+  /** The second sites, as the index has them. */
+  interface Sites {
+    /** Returns true if the site of a target still gets all buckets. */
+    boolean getsAll(ReplicationTarget target) throws IOException;
+  }
+
+  /** The replication to a site was stopped, and this process has not removed its target yet. */
+  private static final class StoppedException extends IOException {
+    private static final long serialVersionUID = 1;
+  }
+
   public IdentityReplication(ReplicatedIdentities identities, InstantSource clock) {
     this.identities = identities;
     this.clock = clock;
@@ -116,6 +130,9 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
         }
         failure = Optional.empty();
         return INTERVAL;
+      } catch (StoppedException _) {
+        failure = Optional.empty();
+        return INTERVAL;
       } catch (IOException | S3Exception failed) {
         var since = failure.map(ChangeSender.Failure::since).orElseGet(clock::instant);
         failure = Optional.of(new ChangeSender.Failure("", arn, since, reason(failed)));
@@ -130,6 +147,11 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
     }
 
     private String send(String changes) throws IOException, InterruptedException {
+      // Another gateway may have stopped the replication. The index is asked after the changes were
+      // read, so no secret that is newer than the stop can leave.
+      if (!sites.getsAll(target)) {
+        throw new StoppedException();
+      }
       var body = MinioApi.encrypt(target.secret(), changes.getBytes(StandardCharsets.UTF_8));
       var result = client.send("PUT", MinioApi.MERGE, Headers.EMPTY, body);
       return new String(result, StandardCharsets.UTF_8);
@@ -161,7 +183,8 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
   /**
    * @param isLeader returns true while this process replicates
    */
-  void start(BooleanSupplier isLeader) {
+  void start(BooleanSupplier isLeader, Sites current) {
+    sites = current;
     isBackgroundLeader = isLeader;
   }
 

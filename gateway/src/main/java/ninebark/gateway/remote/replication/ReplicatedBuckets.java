@@ -145,8 +145,37 @@ public final class ReplicatedBuckets {
       if (ended.contains(target.arn())) {
         identities.remove(target.endpoint());
         SettingsReplication.forget(index, bucket, target);
+        // Targets stay, and the owner of a bucket can name its target in a new rule. That must not
+        // send all users and buckets to this site again.
+        if (target.takesAll() && !getsAll(target)) {
+          targets.limitToOwnBuckets(target.place());
+        }
       }
     }
+  }
+
+  /** Returns true if any bucket has a rule for a target that takes all buckets to this site. */
+  boolean getsAll(ReplicationTarget site) throws IOException {
+    // The bucket of the target itself usually answers this, without a list of all.
+    var own = index.findBucket(site.bucket());
+    if (own.isPresent() && sendsAll(own.get(), site)) {
+      return true;
+    }
+    for (var bucket : AllBuckets.withDocument(index, DocumentName.REPLICATION)) {
+      if (sendsAll(bucket, site)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean sendsAll(Bucket bucket, ReplicationTarget site) throws IOException {
+    var arns =
+        targetsOf(bucket).stream()
+            .filter(target -> target.takesAll() && target.place().equals(site.place()))
+            .map(ReplicationTarget::arn)
+            .toList();
+    return !arns.isEmpty() && !rules(bucket, arns::contains).isEmpty();
   }
 
   /**

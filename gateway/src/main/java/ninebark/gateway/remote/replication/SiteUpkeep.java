@@ -100,7 +100,7 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
    */
   public void start(BooleanSupplier isBackgroundLeader) {
     this.isBackgroundLeader = isBackgroundLeader;
-    identities.start(isBackgroundLeader);
+    identities.start(isBackgroundLeader, buckets::getsAll);
     reports.start(isBackgroundLeader);
     antiEntropy.start(isBackgroundLeader);
     loop.start(index.activity());
@@ -185,6 +185,10 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
     var failed = new HashSet<String>();
     for (var bucket : candidates) {
       for (var target : buckets.missingTargets(bucket, sites)) {
+        // The round may have waited long for a site, whose replication was stopped meanwhile.
+        if (!buckets.getsAll(target)) {
+          continue;
+        }
         try {
           var _ = buckets.start(bucket, target, false);
           LOG.info("bucket {}: is replicated to {} too", bucket.name(), target.place());

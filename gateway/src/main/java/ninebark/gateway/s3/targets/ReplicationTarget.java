@@ -40,6 +40,11 @@ public record ReplicationTarget(
     return new ReplicationTarget(endpoint, otherBucket, accessKeyId, secret, bandwidth, takesAll);
   }
 
+  /** Returns the same target, which does not take all buckets. */
+  ReplicationTarget forOwnBucket() {
+    return new ReplicationTarget(endpoint, bucket, accessKeyId, secret, bandwidth, false);
+  }
+
   /** Returns the host, port and bucket that an ARN names. */
   public static String address(String arn) {
     return arn.substring(ChangeFeed.REPLICATION.length() + 1).replace(':', '/');

@@ -137,6 +137,22 @@ public final class ReplicationTargets {
         });
   }
 
+  /** Lets each target in a place take only its own bucket, and so no users and no new buckets. */
+  public void limitToOwnBuckets(String place) throws IOException {
+    UnaryOperator<ReplicationTarget> limit =
+        target -> target.place().equals(place) ? target.forOwnBucket() : target;
+    for (var bucket : AllBuckets.withDocument(index, DOCUMENT)) {
+      if (of(bucket.id()).stream().anyMatch(target -> !limit.apply(target).equals(target))) {
+        boolean _ =
+            DocumentUpdate.apply(
+                index,
+                bucket,
+                DOCUMENT,
+                stored -> format(parse(stored).stream().map(limit).toList()));
+      }
+    }
+  }
+
   /** Removes a target that no rule names. */
   public void remove(Bucket bucket, String arn) throws IOException {
     update(
