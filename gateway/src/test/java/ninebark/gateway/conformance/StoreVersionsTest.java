@@ -26,6 +26,7 @@ import ninebark.gateway.protocol.replication.ReplicationFormat;
 import ninebark.gateway.protocol.replication.ReplicationRecord;
 import ninebark.gateway.protocol.replication.ReplicationRecord.Body;
 import ninebark.gateway.protocol.request.S3Operation;
+import ninebark.gateway.s3.parameter.ImportHeaders;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Checksum;
 import ninebark.metadata.Command;
@@ -373,6 +374,44 @@ class StoreVersionsTest {
       iam.putUserPolicy(r -> r.userName("site").policyName("p").policyDocument(both));
       assertThat(send(user, encode(whole(_ -> {})), TEXT)).isEqualTo("1");
     }
+  }
+
+  @Test
+  void an_import_replaces_the_null_version_only_with_the_right_to_delete_it() {
+    var policy =
+        """
+        {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:DeleteObjectVersion",
+          "Resource": "arn:aws:s3:::%s/*"}}
+        """
+            .formatted(bucket.substring(1));
+    assertThat(http.put(bucket + "?policy", policy).status()).isEqualTo(204);
+    var first = whole(it -> it.id = VersionId.NULL);
+    assertThat(List.of(send(TEXT, first), send(TEXT, first))).containsOnly("1");
+    var evil = "evil".getBytes(UTF_8);
+    var later = TIME.plusSeconds(1);
+    var replacement =
+        whole(
+            it -> {
+              it.id = VersionId.NULL;
+              it.time = later;
+              it.body = body(evil);
+            });
+    var marker =
+        new ReplicationRecord.Marker(new VersionName(new ObjectKey("key"), VersionId.NULL), later);
+    var imported = ImportHeaders.LAST_MODIFIED + ": " + TIME;
+
+    assertThat(
+            List.of(
+                send(evil, replacement),
+                send(new byte[0], marker),
+                http.put(bucket + "/key", "evil", imported).outcome(),
+                http.send("DELETE", bucket + "/key", new byte[0], imported).outcome()))
+        .containsOnly("403 AccessDenied");
+
+    assertThat(http.get(bucket + "/key").text()).isEqualTo("text");
+    assertThat(http.delete(bucket + "?policy").status()).isEqualTo(204);
+    assertThat(send(evil, replacement)).isEqualTo("1");
+    assertThat(http.get(bucket + "/key").text()).isEqualTo("evil");
   }
 
   @Test

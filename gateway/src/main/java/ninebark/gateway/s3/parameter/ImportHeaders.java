@@ -8,10 +8,14 @@ import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.protocol.request.ReplicationHeader;
+import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
+import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.metadata.ETag;
 import ninebark.metadata.ImportedVersion;
+import ninebark.metadata.ObjectInfo;
+import ninebark.metadata.Query;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
@@ -58,7 +62,41 @@ public record ImportHeaders(ImportedVersion version, Optional<ETag> etag) {
                     S3Error.invalidArgument(
                         "The time must be in ISO 8601 format", LAST_MODIFIED, time.get()));
     var version = new ImportedVersion(id(request, id.orElse("null")), lastModified, isReplica);
+    authorizeReplacement(request, backend, version);
     return Optional.of(new ImportHeaders(version, etag.map(ImportHeaders::etag)));
+  }
+
+  /**
+   * Authorizes the deletion of the null version, if an imported one would replace it. With
+   * versioning, no other write destroys a version. A bucket that is being copied has only versions
+   * of the other store, which the next copy must be able to replace.
+   */
+  static void authorizeReplacement(S3Request request, Backend backend, ImportedVersion version)
+      throws IOException {
+    var bucket = request.bucket();
+    if (!version.id().equals(VersionId.NULL)
+        || bucket.versioning() != Versioning.ENABLED
+        || bucket.isCopying()) {
+      return;
+    }
+    var id = Optional.of(VersionId.NULL.text());
+    var deletion = Access.as(S3Operation.DELETE_OBJECT, id, bucket.name().value(), request.key());
+    try {
+      var _ = backend.authorizer().authorize(request, deletion);
+    } catch (S3Exception denied) {
+      // Most senders have the right, and so need no query.
+      var selector = new VersionSelector.Exactly(VersionId.NULL);
+      var here = backend.query(new Query.HeadObject(bucket.id(), request.key(), selector)).hit();
+      if (here.filter(old -> mayReplace(version, old)).isPresent()) {
+        throw denied;
+      }
+    }
+  }
+
+  /** A replica that is sent again replaces nothing. */
+  private static boolean mayReplace(ImportedVersion version, ObjectInfo old) {
+    return !version.isReplica()
+        || old.lastModified().toEpochMilli() < version.lastModified().toEpochMilli();
   }
 
   private static VersionId id(S3Request request, String text) {

@@ -27,6 +27,7 @@ import ninebark.metadata.AccountId;
 import ninebark.metadata.Checksum;
 import ninebark.metadata.ETag;
 import ninebark.metadata.Header;
+import ninebark.metadata.ImportedVersion;
 import ninebark.metadata.ObjectLock;
 import ninebark.metadata.PartInfo;
 import ninebark.metadata.Query.VersionName;
@@ -91,6 +92,7 @@ public record ReplicationCheck(Backend backend, S3Request request) {
     var lock = lock(version.lock());
     var put = sender.withHeaders(attributes(version, storageClass, lock).and(sender.headers()));
     authorizePut(put, version, lock);
+    authorizeReplacement(sender, version.name(), version.lastModified());
     var encryption =
         ObjectEncryption.ofReplicatedVersion(
             put, backend, version.kmsKey(), EncryptionContext.among(version.headers()));
@@ -102,9 +104,17 @@ public record ReplicationCheck(Backend backend, S3Request request) {
 
   /** Checks a delete marker, and authorizes it like a deletion. */
   public void accept(ReplicationRecord.Marker marker) throws IOException {
-    authorize(authorizeSender(marker.name()), S3Operation.DELETE_OBJECT);
+    var sender = authorizeSender(marker.name());
+    authorize(sender, S3Operation.DELETE_OBJECT);
     validate(marker.lastModified());
     requireVersioning();
+    authorizeReplacement(sender, marker.name(), marker.lastModified());
+  }
+
+  private void authorizeReplacement(S3Request sender, VersionName name, Instant lastModified)
+      throws IOException {
+    ImportHeaders.authorizeReplacement(
+        sender, backend, new ImportedVersion(name.id(), lastModified, true));
   }
 
   /** Checks the body of an annotation, and authorizes it. */
