@@ -2,6 +2,8 @@ package ninebark.gateway.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -12,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.services.iam.IamClient;
+import software.amazon.awssdk.services.s3.model.ObjectLockRule;
 
 /** Requests that need other rights besides that of their own operation. */
 class RequiredRightsTest {
@@ -128,6 +131,40 @@ class RequiredRightsTest {
     assertThat(user.put("/shared/open/a?renameObject", "", source).status()).isEqualTo(200);
     assertThat(user.put("/shared/own", "x").status()).isEqualTo(200);
     assertThat(user.put("/shared/closed/a?renameObject", "", source).status()).isEqualTo(200);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "s3:PutObjectLegalHold, hold, x-amz-object-lock-legal-hold: ON",
+    "s3:PutObjectRetention, mode, x-amz-object-lock-mode: COMPLIANCE;x-amz-object-lock-retain-until-date: SOON",
+    "s3:PutObjectRetention, time, x-amz-object-lock-mode: GOVERNANCE;x-amz-object-lock-retain-until-date: 2999-01-01T00:00:00Z",
+  })
+  void a_rename_needs_the_right_for_a_lock_beyond_the_default(
+      String denied, String name, String lock) {
+    var bucket = "/locked-" + name;
+    assertThat(root.put(bucket, "", "x-amz-bucket-object-lock-enabled: true").status())
+        .isEqualTo(200);
+    try (var sdk = store.sdk()) {
+      var rule =
+          ObjectLockRule.builder().defaultRetention(it -> it.mode("GOVERNANCE").days(2)).build();
+      sdk.putObjectLockConfiguration(
+          r ->
+              r.bucket(bucket.substring(1))
+                  .objectLockConfiguration(it -> it.objectLockEnabled("Enabled").rule(rule)));
+    }
+    var digest = "content-md5: ndTkYSaMgDT1yFZOFVxnpg==";
+    var headers =
+        (digest + ";" + lock)
+            .replace("SOON", Instant.now().plus(Duration.ofDays(1)) + "")
+            .split(";", -1);
+    var source = "x-amz-rename-source: " + bucket + "/a";
+    deny(denied, "locked-*/closed/*", "");
+
+    assertThat(root.put(bucket + "/a", "x", headers).status()).isEqualTo(200);
+    assertThat(user.put(bucket + "/closed/a?renameObject", "", source).status()).isEqualTo(403);
+    assertThat(user.put(bucket + "/open/a?renameObject", "", source).status()).isEqualTo(200);
+    assertThat(root.put(bucket + "/a", "x", digest).status()).isEqualTo(200);
+    assertThat(user.put(bucket + "/closed/a?renameObject", "", source).status()).isEqualTo(200);
   }
 
   @Test

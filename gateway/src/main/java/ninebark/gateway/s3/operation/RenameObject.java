@@ -1,6 +1,7 @@
 package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,6 +33,7 @@ import ninebark.gateway.s3.parameter.ObjectTags;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Command;
 import ninebark.metadata.Header;
+import ninebark.metadata.LockSettings;
 import ninebark.metadata.ObjectLock;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Reply;
@@ -135,6 +137,8 @@ final class RenameObject implements Operation {
     info.headers().stream()
         .filter(header -> header.name().equals(ObjectMetadata.REDIRECT))
         .forEach(header -> headers.add(header.name(), header.value()));
+    var lock = beyondDefault(info.lock(), request);
+    LockHeaders.addTo(headers, lock);
     var grants = new AccessControlList(info.owner(), info.grants()).headers();
     var upload = ObjectTags.withTags(request.withHeaders(headers.build().and(grants)), info.tags());
     var access =
@@ -154,6 +158,31 @@ final class RenameObject implements Operation {
       var granting = access.withAction(S3Operation.PUT_OBJECT_ACL.action());
       var _ = backend.authorizer().authorize(upload, granting);
     }
+    if (lock.retention().isPresent()) {
+      var retaining = access.withAction(S3Operation.PUT_OBJECT_RETENTION.action());
+      var _ = backend.authorizer().authorize(upload, retaining);
+    }
+    if (lock.legalHold()) {
+      var holding = access.withAction(S3Operation.PUT_OBJECT_LEGAL_HOLD.action());
+      var _ = backend.authorizer().authorize(upload, holding);
+    }
+  }
+
+  /** Returns a lock without a retention that has ended, or that any upload would get anyway. */
+  private static ObjectLock beyondDefault(ObjectLock lock, S3Request request) {
+    var byDefault = request.bucket().lock().flatMap(LockSettings::defaultRetention);
+    return new ObjectLock(
+        lock.retention()
+            .filter(
+                retention -> {
+                  int days =
+                      byDefault
+                          .filter(each -> each.mode() == retention.mode())
+                          .map(each -> each.period().days())
+                          .orElse(0);
+                  return retention.until().isAfter(request.now().plus(Duration.ofDays(days)));
+                }),
+        lock.legalHold());
   }
 
   private static Headers.Builder headersWithout(S3Request request, Predicate<String> isLeftOut) {
