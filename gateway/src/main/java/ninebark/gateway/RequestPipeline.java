@@ -271,8 +271,10 @@ final class RequestPipeline implements HttpService {
     } catch (S3Exception notAuthentic) {
       admit(exchange, accessRecord, new Principal.Anonymous());
       accessRecord.corsHeaders = corsHeaders(exchange, address);
-      // The access key may have been created at another gateway.
-      if (!identities.refresh()) {
+      // The access key may have been created at another gateway. A parallel request may be the one
+      // that learns of it.
+      var _ = identities.refresh();
+      if (identities.epoch() == identityEpoch) {
         throw notAuthentic;
       }
       verified = authentication.verified(exchange, query, now);

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import ninebark.gateway.conformance.SignedHttp;
 import ninebark.metadata.Command;
 import ninebark.metadata.ForwardingIndex;
 import ninebark.metadata.Index;
@@ -80,6 +81,39 @@ class SmallUploadsTest {
 
   private static void put(S3Client client, String text) {
     client.putObject(request -> request.bucket("bucket").key("k"), RequestBody.fromString(text));
+  }
+
+  @Test
+  void a_new_key_works_although_another_request_has_just_learned_of_it() throws IOException {
+    var learning = new AtomicReference<Runnable>();
+    var overtaken =
+        new ForwardingIndex() {
+          @Override
+          public Index index() {
+            return store.index;
+          }
+
+          @Override
+          public <R> R query(Query<R> query) throws IOException {
+            if (query instanceof Query.ReadAccessState) {
+              Optional.ofNullable(learning.getAndSet(null)).ifPresent(Runnable::run);
+            }
+            return store.index.query(query);
+          }
+        };
+    var gateway = store.secondGateway(overtaken);
+    try (var iam = store.iam()) {
+      iam.createUser(request -> request.userName("new"));
+      var key = iam.createAccessKey(request -> request.userName("new")).accessKey();
+      var user =
+          SignedHttp.as(store, key.accessKeyId(), key.secretAccessKey())
+              .at(gateway.address().getPort());
+      learning.set(() -> SignedHttp.root(store).at(gateway.address().getPort()).get("/"));
+
+      assertThat(user.get("/bucket").outcome()).isEqualTo("403 AccessDenied");
+    } finally {
+      gateway.close(Duration.ZERO);
+    }
   }
 
   private static String stored() {
