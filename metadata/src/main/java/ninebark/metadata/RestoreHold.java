@@ -208,12 +208,21 @@ public record RestoreHold(Index index) {
         reports -> {
           var rows = reports.list(ROWS);
           if (!released.containsAll(rows)) {
-            throw new IOException(
-                "the store was put on hold again meanwhile; see 'ninebark status', and then repeat the command");
+            throw heldAgain();
           }
           // The names of scopes are in capitals, so they sort first.
           rows.reversed().forEach(row -> reports.delete(row.name()));
         });
+    // A restore at another gateway may have held a bucket since, which only a row makes visible.
+    if (!AllBuckets.withDocument(index, DocumentName.HELD).isEmpty()) {
+      place(Scope.BUCKETS);
+      throw heldAgain();
+    }
+  }
+
+  private static IOException heldAgain() {
+    return new IOException(
+        "the store was put on hold again meanwhile; see 'ninebark status', and then repeat the command");
   }
 
   /**

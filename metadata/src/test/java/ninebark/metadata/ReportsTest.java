@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.RacingIndex;
@@ -104,6 +106,24 @@ class ReportsTest {
     assertThat(hold.state().lostWrites()).containsExactly("replica");
     hold.release();
     assertThat(hold.state().scope()).isEmpty();
+  }
+
+  @Test
+  void the_release_of_a_hold_does_not_hide_a_bucket_that_is_held_meanwhile() throws IOException {
+    var hold = new RestoreHold(index);
+    var _ =
+        index.submit(
+            new Command.CreateBucket(
+                new BucketName("late"), new AccountId("111122223333"), "here"));
+    var bucket = index.findBucket("late").orElseThrow().id();
+    hold.place(RestoreHold.Scope.BUCKETS);
+    racing.beforeNextCommand(
+        () -> hold.hold(bucket, new HeldBucket(Instant.EPOCH, Optional.empty())));
+
+    assertThatIOException().isThrownBy(new RestoreHold(racing)::release);
+    assertThat(hold.buckets()).hasSize(1);
+    hold.release();
+    assertThat(index.findBucket("late").orElseThrow().isHeld()).isFalse();
   }
 
   @Test

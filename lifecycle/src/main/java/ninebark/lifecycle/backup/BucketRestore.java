@@ -76,6 +76,7 @@ record BucketRestore(
     if (!bucket.isHeld()) {
       hold().hold(bucket.id(), new HeldBucket(now, Optional.empty()));
     }
+    renewHoldIfReleased();
     if (old.lock().isPresent() && bucket.lock().isEmpty()) {
       if (!overwrites && !isRecreated()) {
         return refuse("has no Object Lock here; turn it on, or see --overwrite");
@@ -183,6 +184,20 @@ record BucketRestore(
   private void record(Bucket bucket, Optional<HeldBucket> held) throws IOException {
     if (held.isPresent()) {
       hold().hold(bucket.id(), held.get());
+    }
+    renewHoldIfReleased();
+  }
+
+  /**
+   * Only the gateway of a restore refuses to resume while that runs. A bucket that is held after a
+   * release would never be backed up again, and neither the status nor a release would find it.
+   */
+  private void renewHoldIfReleased() throws IOException {
+    if (hold().state().scope().isEmpty()) {
+      hold().place(RestoreHold.Scope.BUCKETS);
+      hold().setUnfinished(true);
+      transcript.problem(
+          "the store was resumed during this restore, so lifecycle rules may have deleted restored objects; repeat the restore");
     }
   }
 

@@ -10,10 +10,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.Catalog;
 import ninebark.lifecycle.archive.PackRange;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
@@ -119,6 +121,37 @@ class RepeatedRestoreTest {
         assertThat(problems(second.into(store))).isEmpty();
       }
     }
+  }
+
+  @Test
+  void a_restore_that_is_resumed_at_another_gateway_leaves_no_bucket_on_a_hidden_hold()
+      throws Exception {
+    int reportedCount = 0;
+    for (int step = 0; ; step++) {
+      var store = lost.successor();
+      var hold = new RestoreHold(store.index);
+      var readsLeft = new AtomicInteger(step);
+      provider.observer =
+          _ -> {
+            if (hold.state().scope().isPresent() && readsLeft.getAndDecrement() == 0) {
+              hold.release();
+            }
+          };
+
+      var problems = problems(store.restore());
+
+      if (readsLeft.get() >= 0) {
+        break;
+      }
+      assertThat(hold.buckets())
+          .as("held buckets after a release at read %d", step)
+          .isEqualTo(AllBuckets.withDocument(store.index, DocumentName.HELD));
+      if (hold.state().scope().isPresent()) {
+        assertThat(problems).singleElement().asString().contains("resumed during this restore");
+        reportedCount++;
+      }
+    }
+    assertThat(reportedCount).isPositive();
   }
 
   private interface Recovery {
