@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
+import software.amazon.awssdk.services.s3.model.QueueConfiguration;
 import software.amazon.awssdk.services.s3.model.Tag;
 
 /** Two sites become equal by themselves after losses and refusals, and both say how they stand. */
@@ -247,6 +248,29 @@ class SiteRepairTest {
 
     Await.await(TIMEOUT, () -> !first.status().contains("replication"));
     assertThat(second.status()).contains("replication from");
+  }
+
+  @Test
+  void the_source_warns_while_its_target_refuses_a_setting() throws Exception {
+    var reason = "the other site does not have the destination";
+    first.stop();
+    first.start("gateway: {destinations: {thumbnails: {url: 'http://127.0.0.1:1/'}}}\n");
+
+    var rule =
+        QueueConfiguration.builder()
+            .queueArn("arn:minio:sqs::thumbnails:webhook")
+            .eventsWithStrings("s3:ObjectRemoved:*")
+            .build();
+    first.s3.putBucketNotificationConfiguration(
+        r ->
+            r.bucket(BUCKET)
+                .skipDestinationValidation(true)
+                .notificationConfiguration(all -> all.queueConfigurations(rule)));
+
+    first.awaitStatus(reason);
+    first.s3.putBucketNotificationConfiguration(
+        r -> r.bucket(BUCKET).notificationConfiguration(_ -> {}));
+    Await.await(TIMEOUT, () -> !first.status().contains(reason));
   }
 
   private void moveLinkTo(Site site) {

@@ -2,12 +2,14 @@ package ninebark.gateway.remote.replication;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.gateway.events.feed.ChangeFeeds;
 import ninebark.gateway.events.feed.ChangeSender;
@@ -32,6 +34,7 @@ public final class ReplicationReports implements Worker.Owner, AutoCloseable {
   private final Index index;
   private final IdentityReplication identities;
   private final AntiEntropy antiEntropy;
+  private final Supplier<Collection<ChangeSender.Failure>> refusedSettings;
   private final ReplicationTargets targets;
   private final BackgroundLoop loop =
       new BackgroundLoop("replication report", Cost.CONSTANT, Duration.ofSeconds(5), this::run);
@@ -60,7 +63,9 @@ public final class ReplicationReports implements Worker.Owner, AutoCloseable {
       Index index,
       IdentityReplication identities,
       AntiEntropy antiEntropy,
+      Supplier<Collection<ChangeSender.Failure>> refusedSettings,
       ReplicationTargets targets) {
+    this.refusedSettings = refusedSettings;
     this.antiEntropy = antiEntropy;
     this.index = index;
     this.identities = identities;
@@ -138,8 +143,11 @@ public final class ReplicationReports implements Worker.Owner, AutoCloseable {
     var named = new HashSet<List<String>>();
     var failures =
         Stream.of(
-                targets.progress().failures().get(), antiEntropy.failures(), identities.failures())
-            .flatMap(List::stream)
+                targets.progress().failures().get(),
+                antiEntropy.failures(),
+                identities.failures(),
+                refusedSettings.get())
+            .flatMap(Collection::stream)
             .filter(failure -> named.add(List.of(failure.bucket(), failure.consumer())))
             .sorted(Comparator.comparing(ChangeSender.Failure::since))
             .toList();

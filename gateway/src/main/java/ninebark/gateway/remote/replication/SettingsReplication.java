@@ -25,6 +25,7 @@ import ninebark.metadata.Query;
  */
 public record SettingsReplication(Index index) {
   private static final String DOCUMENT = "ninebark-copied-settings";
+  private static final String ALL_SETTINGS = "settings";
   private static final int FORBIDDEN = 403;
 
   /**
@@ -73,11 +74,24 @@ public record SettingsReplication(Index index) {
             : ReplicatedSettings.times(index, bucket).byKind().values().stream()
                 .filter(sent.get().changed::isBefore)
                 .count();
-    return new Missing(
-        waiting,
-        sent.get().refused.entrySet().stream()
-            .map(each -> each.getKey() + ": " + each.getValue())
-            .reduce((one, other) -> one + "; " + other));
+    return new Missing(waiting, describe(sent.get().refused));
+  }
+
+  /**
+   * Returns why a target refuses some settings. It may refuse all of them, because an access key
+   * that replicates only objects is a valid choice.
+   */
+  static Optional<String> partialRefusal(Index index, BucketPair pair) throws IOException {
+    return sent(index, pair.bucket(), pair.target().arn())
+        .map(Sent::refused)
+        .filter(refused -> !refused.containsKey(ALL_SETTINGS))
+        .flatMap(SettingsReplication::describe);
+  }
+
+  private static Optional<String> describe(Map<String, String> refused) {
+    return refused.entrySet().stream()
+        .map(each -> each.getKey() + ": " + each.getValue())
+        .reduce((one, other) -> one + "; " + other);
   }
 
   /**
@@ -137,7 +151,7 @@ public record SettingsReplication(Index index) {
         throw refused;
       }
       // Objects can be replicated without the right to replicate settings.
-      return new Merged(Map.of("settings", refused.reason()), List.of());
+      return new Merged(Map.of(ALL_SETTINGS, refused.reason()), List.of());
     }
   }
 }

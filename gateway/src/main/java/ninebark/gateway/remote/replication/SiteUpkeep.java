@@ -10,6 +10,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.http.error.S3Exception;
@@ -60,6 +62,10 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
   private final ReplicationReports reports;
   private final InstantSource clock;
   private final RefusedBuckets refused = new RefusedBuckets();
+
+  /** The buckets of which a target refuses a setting, by the ids of the pairs. */
+  private final Map<String, ChangeSender.Failure> refusedSettings = new ConcurrentHashMap<>();
+
   private final BackgroundLoop loop =
       new BackgroundLoop("replication of new buckets", Cost.CONSTANT, INTERVAL, this::run);
 
@@ -90,7 +96,8 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
 
     this.antiEntropy =
         new AntiEntropy(index, targets, replication, identities, refused, clock, meters);
-    this.reports = new ReplicationReports(index, identities, antiEntropy, targets);
+    this.reports =
+        new ReplicationReports(index, identities, antiEntropy, refusedSettings::values, targets);
   }
 
   /**
@@ -133,15 +140,18 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
     var all = new HashMap<String, ReplicationTarget>();
     if (!isBackgroundLeader.getAsBoolean()) {
       refused.clear();
+      refusedSettings.clear();
       return INTERVAL;
     }
     var sources = replicated.list();
+    var different = new HashSet<String>();
     for (var bucket : sources) {
       if (!isBackgroundLeader.getAsBoolean()) {
         return INTERVAL;
       }
-      hasSucceeded &= copySettings(bucket, all);
+      hasSucceeded &= copySettings(bucket, all, different);
     }
+    refusedSettings.keySet().retainAll(different);
     identities.set(all.values());
     var others = all.isEmpty() ? List.<Bucket>of() : replicable.list();
     hasSucceeded &= startNew(others, all.values());
@@ -152,9 +162,11 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
 
   /**
    * @param all receives the targets that take all buckets, by their places
+   * @param different receives the ids of the pairs whose target refuses a setting
    * @return as {@link Replication#copySettings}
    */
-  private boolean copySettings(Bucket bucket, Map<String, ReplicationTarget> all)
+  private boolean copySettings(
+      Bucket bucket, Map<String, ReplicationTarget> all, Set<String> different)
       throws IOException, InterruptedException {
     boolean hasSucceeded = true;
     var active = new HashMap<String, XmlElement>();
@@ -166,6 +178,12 @@ public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
         if (rule.get().optional("ID").filter(ReplicatedBuckets.REPLICATION_RULE::equals).isPresent()
             && !bucket.isHeld()) {
           hasSucceeded &= replication.copySettings(bucket, target);
+          var pair = new BucketPair(bucket, target);
+          var refusal = SettingsReplication.partialRefusal(index, pair);
+          if (refusal.isPresent()) {
+            pair.addFailureTo(refusedSettings, refusal.get(), clock.instant());
+            different.add(pair.id());
+          }
         }
         if (target.takesAll()) {
           all.put(target.place(), target);
