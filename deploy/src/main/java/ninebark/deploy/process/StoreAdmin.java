@@ -401,6 +401,7 @@ final class StoreAdmin {
                 workers.stripeRebalancer,
                 data.server().isPresent(),
                 workers.diskFailover::untilFailed,
+                workers.maintenance,
                 status::obstacleToRelease,
                 data::forgetRemovedDisks,
                 clock,
@@ -413,7 +414,10 @@ final class StoreAdmin {
             .map(
                 list ->
                     MachineEndpoints.withRemoval(
-                        disks, list, data.cluster().orElseThrow()::missingMirrorCount))
+                        disks,
+                        list,
+                        maintenance(),
+                        data.cluster().orElseThrow()::missingMirrorCount))
             .orElse(disks));
     endpoints.putAll(MachineEndpoints.removalOfStolen(disks, members, backup::local));
     endpoints.putAll(MachineEndpoints.members(members));

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
+import ninebark.deploy.admin.node.NodeCommand;
 import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.SteadyClient;
 import ninebark.deploy.fixture.StoreProcess;
@@ -102,6 +103,12 @@ class MaintenanceTest {
     run(0, "g2", "node maintenance start --az az-3 --for 1h");
     assertThat(run(3, "g1", "node ok-to-stop --az az-2")).contains("in maintenance: g3, s3");
     run(1, "g1", "node maintenance start --az az-2 --for 1h");
+    var removal = List.of("remove", "g2", "--data=" + folder.resolve("g1"));
+    assertThat(CommandOutput.withExitCode(new NodeCommand(), removal))
+        .startsWith("1 ")
+        .contains("after the maintenance of g3, s3");
+    assertThat(refusalToReplaceDiskOf("s2")).contains("after the maintenance of g3, s3");
+    assertThat(refusalToReplaceDiskOf("s3")).doesNotContain("maintenance");
     machines.stop("g3");
     machines.stop("s3");
     Pace.pause(ABSENCE);
@@ -125,6 +132,10 @@ class MaintenanceTest {
                 .containsEntry("s1", "s1")
                 .containsEntry("g1", "first")
                 .containsEntry("g3", "last"));
+  }
+
+  private String refusalToReplaceDiskOf(String machine) throws IOException {
+    return machines.pages("g1").json("/disks/refusals?node=" + machine).path("replace").toString();
   }
 
   private void stopRack() {

@@ -205,6 +205,7 @@ public final class SimulatedGateway {
                 workers.stripeRebalancer,
                 false,
                 workers.diskFailover::untilFailed,
+                workers.maintenance,
                 _ -> Optional.empty(),
                 _ -> {},
                 clock,

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -19,12 +20,14 @@ import ninebark.deploy.setup.plan.JoiningDisks;
 import ninebark.deploy.setup.plan.Planning;
 import ninebark.deploy.sizing.Addition;
 import ninebark.deploy.sizing.ChangePreview;
+import ninebark.deploy.status.Roster;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminEndpoint.Request;
 import ninebark.gateway.services.admin.AdminEndpoint.Response;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.Maintenance;
 import ninebark.scrubber.rebalance.Rebalancer;
 import ninebark.scrubber.rebalance.StripeRebalancer;
 import ninebark.storagenode.ClusterMap;
@@ -50,6 +53,7 @@ import tools.jackson.core.JacksonException;
  *
  * @param hasLocalDisks true if all disks are in this process
  * @param untilFailed returns the time until an offline disk counts as failed
+ * @param maintenance its machines may stop at any moment, even if they still run
  * @param obstacleToRelease returns the reason why the index or the keys still need a disk
  * @param afterRemoval makes the index and the keys independent of disks that have left the map
  */
@@ -62,6 +66,7 @@ public record DiskEndpoints(
     StripeRebalancer stripeRebalancer,
     boolean hasLocalDisks,
     Function<DiskId, Optional<Duration>> untilFailed,
+    Maintenance maintenance,
     Function<DiskId, Optional<String>> obstacleToRelease,
     AfterRemoval afterRemoval,
     InstantSource clock,
@@ -319,6 +324,10 @@ public record DiskEndpoints(
 
   /** Releases a disk so that its drive can be replaced, if everything stays readable without it. */
   private Response replace(DiskId id) throws IOException {
+    if (!hasLocalDisks) {
+      // A maintenance may have begun at another gateway a moment ago.
+      maintenance.refresh();
+    }
     var refusal = refusalToReplace(id);
     if (refusal.isPresent()) {
       return refusal.get();
@@ -339,14 +348,7 @@ public record DiskEndpoints(
                       + " both from the other disks, and then repeat this step")
                   .formatted(drive)));
     }
-    long weak =
-        map.get().groups().stream()
-            .filter(group -> group.uses(id))
-            .filter(
-                group ->
-                    remainingRedundancyWithout(id, group, this::isAbsent)
-                        < Math.min(1, group.scheme().m() - 1))
-            .count();
+    long weak = groupsNeeding(id, this::isAbsent);
     if (weak > 0 && !isAbsent(id)) {
       return Optional.of(
           Response.error(
@@ -354,7 +356,37 @@ public record DiskEndpoints(
               "%d placement groups need this disk until missing shards on other disks are repaired"
                   .formatted(weak)));
     }
-    return obstacleToRelease.apply(id).map(reason -> Response.error(409, reason));
+    return obstacleInMaintenance(id)
+        .or(() -> obstacleToRelease.apply(id))
+        .map(reason -> Response.error(409, reason));
+  }
+
+  private long groupsNeeding(DiskId id, Predicate<DiskId> isAbsent) {
+    return map.get().groups().stream()
+        .filter(group -> group.uses(id))
+        .filter(
+            group ->
+                remainingRedundancyWithout(id, group, isAbsent)
+                    < Math.min(1, group.scheme().m() - 1))
+        .count();
+  }
+
+  /** A drive may be replaced during the maintenance of its own machine. */
+  private Optional<String> obstacleInMaintenance(DiskId id) {
+    if (hasLocalDisks || isAbsent(id)) {
+      return Optional.empty();
+    }
+    var away = new TreeSet<>(maintenance.ends().keySet());
+    var now = map.get();
+    if (away.isEmpty() || away.contains(now.location(id).orElseThrow().node())) {
+      return Optional.empty();
+    }
+    Predicate<DiskId> isAway =
+        disk -> now.location(disk).filter(place -> away.contains(place.node())).isPresent();
+    return groupsNeeding(id, isAway.or(this::isAbsent)) == 0
+        ? Optional.empty()
+        : Optional.of(
+            "this disk can be released only after the maintenance of " + Roster.list(away));
   }
 
   /** Returns true if a disk cannot be read, or has lost the data that the cluster map expects. */

@@ -83,6 +83,27 @@ public record MaintenanceEndpoints(
     return status.checkStop(machines, away);
   }
 
+  /**
+   * Returns the reason to keep a member while others are in maintenance. Those were told that they
+   * may stop, and the checks of a removal count on them for as long as they still respond.
+   */
+  public Optional<String> obstacleToRemoval(String machine) throws IOException {
+    maintenance.refresh();
+    var marked = maintenance.ends().keySet();
+    var members = roster.get().names(_ -> true);
+    var others =
+        members.stream().filter(name -> marked.contains(name) && !name.equals(machine)).toList();
+    if (others.isEmpty() || !members.contains(machine)) {
+      return Optional.empty();
+    }
+    return check(Set.of(machine), marked).obstacles().stream()
+        .findFirst()
+        .map(
+            reason ->
+                "%s can be removed only after the maintenance of %s, because %s"
+                    .formatted(machine, Roster.list(others), reason));
+  }
+
   private Response start(Request request) throws IOException {
     var machines = select(request);
     var time = Duration.ofSeconds(request.number(SECONDS, 0, Integer.MAX_VALUE, 0));

@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.disk.DiskEndpoints;
+import ninebark.deploy.admin.maintenance.MaintenanceEndpoints;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.membership.JoinReview;
 import ninebark.deploy.membership.ListChanges;
@@ -152,19 +153,23 @@ public final class MachineEndpoints {
 
   /** Returns the endpoints about disks, of which that for removals also removes members. */
   public static Map<String, AdminEndpoint> withRemoval(
-      Map<String, AdminEndpoint> disks, ListChanges cluster, IntSupplier missingMirrorCount) {
+      Map<String, AdminEndpoint> disks,
+      ListChanges cluster,
+      MaintenanceEndpoints maintenance,
+      IntSupplier missingMirrorCount) {
     var all = new HashMap<>(disks);
     all.put(
         DiskEndpoints.REMOVE,
         AdminEndpoint.post(
             AdminAction.MANAGE_DISKS,
-            request -> remove(disks, cluster, missingMirrorCount, request)));
+            request -> remove(disks, cluster, maintenance, missingMirrorCount, request)));
     return all;
   }
 
   private static Response remove(
       Map<String, AdminEndpoint> disks,
       ListChanges cluster,
+      MaintenanceEndpoints maintenance,
       IntSupplier missingMirrorCount,
       Request request)
       throws IOException {
@@ -177,6 +182,10 @@ public final class MachineEndpoints {
           409,
           "the index needs its other replicas until its mirrors on this machine are complete; see"
               + " 'ninebark status'");
+    }
+    var duringMaintenance = maintenance.obstacleToRemoval(name.get());
+    if (duringMaintenance.isPresent()) {
+      return Response.error(409, duringMaintenance.get());
     }
     var obstacle =
         request.parameter(DiskEndpoints.FORCE).isPresent()
