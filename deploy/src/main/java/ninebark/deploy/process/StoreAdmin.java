@@ -75,6 +75,7 @@ import ninebark.deploy.status.Finding;
 import ninebark.deploy.status.FindingText;
 import ninebark.deploy.status.HeapUse;
 import ninebark.deploy.status.KeyStatus;
+import ninebark.deploy.status.LeaderWarning;
 import ninebark.deploy.status.MachineSpace;
 import ninebark.deploy.status.MemberStatus;
 import ninebark.deploy.status.ServerReport;
@@ -152,6 +153,7 @@ final class StoreAdmin {
   private final Optional<VoterUpkeep> voter;
   private final Optional<ClusterUpgrade> upgrade;
   private final Optional<SharedSettings> settings;
+  private final Optional<LeaderWarning> leaderWarning;
   final CodeEndpoints codes;
   final DurabilityMonitor durability;
   final StatusCollector status;
@@ -213,6 +215,7 @@ final class StoreAdmin {
       // Before the first status, which would otherwise report the machines that are away.
       workers.maintenance.refresh();
     }
+    leaderWarning = members.map(_ -> resources.add(leaderWarning(inputs.name())));
     status = resources.add(statusCollector());
     resources.add(alerter);
     space = spaceCollector();
@@ -253,6 +256,7 @@ final class StoreAdmin {
     voter.ifPresent(VoterUpkeep::start);
     upgrade.ifPresent(ClusterUpgrade::start);
     settings.ifPresent(SharedSettings::start);
+    leaderWarning.ifPresent(LeaderWarning::start);
     answerMembers();
     var running =
         new Admission.Gateway(
@@ -329,10 +333,17 @@ final class StoreAdmin {
         .collect(Collectors.toSet());
   }
 
+  /** The collector is created later, because it asks for this warning as soon as it exists. */
+  private LeaderWarning leaderWarning(String self) {
+    return new LeaderWarning(
+        data.index, self, workers.isBackgroundLeader, () -> status.recentFindings());
+  }
+
   private List<Finding> ownFindings() {
     var found =
         new ArrayList<>(alerter.findings(data.map.get().activeDomains().drives().size() > 1));
     settings.ifPresent(shared -> found.addAll(shared.findings()));
+    leaderWarning.flatMap(LeaderWarning::finding).ifPresent(found::add);
     long containerCount = data.ownDisks().map(LocalDisks::containerCount).orElse(0L);
     new HeapUse(containerCount, Runtime.getRuntime().maxMemory()).finding().ifPresent(found::add);
     return found;

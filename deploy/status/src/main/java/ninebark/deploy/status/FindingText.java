@@ -775,6 +775,13 @@ public enum FindingText {
       "it catches up by itself if clients add less work; if the time keeps growing, see the log, limit the rate of the busiest account, or add drives",
       SUBJECT,
       PRIVATE),
+  LEADER_WARNS(
+      Level.WARNING,
+      Category.NONE,
+      Cause.TENANT,
+      "gateway {gw-1} directs the background work, and warns that some of it is late or failing",
+      "run 'ninebark status' on {gw-1} to see which work is affected",
+      SUBJECT),
   WORKER_FAILS(
       Level.WARNING,
       Category.SYMPTOM,

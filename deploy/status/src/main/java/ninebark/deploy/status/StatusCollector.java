@@ -497,6 +497,11 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
     return evaluate().findings();
   }
 
+  /** Returns the findings of the last collection, which costs nothing. */
+  public List<Finding> recentFindings() {
+    return newest.map(StatusEvaluation::findings).orElse(List.of());
+  }
+
   /** Returns the id of the store on each disk, which a new drive changes, by the disk's name. */
   public Map<String, String> incarnations() {
     var all = new HashMap<String, String>();
