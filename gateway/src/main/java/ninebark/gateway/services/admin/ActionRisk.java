@@ -77,7 +77,7 @@ public record ActionRisk(String action, Reach reach, String worst) {
           new ActionRisk(
               "ninebark:ManageDisks",
               Reach.NO_DATA,
-              "Drains, fails and removes disks and machines, which can destroy the data of all accounts. Begins a maintenance, which holds back alerts and rebuilds. Clears the error counts of a failing drive, weakens the codes, and finishes an upgrade, so that the earlier release cannot return."),
+              "Drains, fails and removes disks and machines, which can destroy the data of all accounts. Adds remote tiers, which move encrypted data to another provider. Begins a maintenance, which holds back alerts and rebuilds. Clears the error counts of a failing drive, weakens the codes, and finishes an upgrade, so that the earlier release cannot return."),
           new ActionRisk(
               "ninebark:ManageBackgroundWork",
               Reach.NO_DATA,
