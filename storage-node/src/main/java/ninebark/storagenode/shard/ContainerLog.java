@@ -9,6 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskFullException;
@@ -90,6 +92,9 @@ final class ContainerLog {
   private final ContainerTable containers;
   private volatile Optional<Container> open = Optional.empty();
   private int lastNumber;
+
+  /** The containers with live shards whose files were missing at the opening. */
+  private final Set<Integer> missing = ConcurrentHashMap.newKeySet();
 
   /** The growth of containers that the file system may not have subtracted from its free space. */
   private long uncountedBytes;
@@ -176,6 +181,11 @@ final class ContainerLog {
     return containers.file(number);
   }
 
+  /** Returns true if the shards of a container are lost until the next opening. Any thread. */
+  boolean isMissing(int number) {
+    return missing.contains(number);
+  }
+
   /** Returns a view of a container in which bad sectors read as zeros. Any thread. */
   SalvagedFile salvaged(DiskFile file, int number) {
     return new SalvagedFile(file, number, device);
@@ -252,7 +262,7 @@ final class ContainerLog {
    * any other method.
    *
    * @param beforeLoss runs before the index passes over a damaged region, which may have held
-   *     shards
+   *     shards, and if a container with live shards is missing
    * @throws ReplayProgress.Stopped if the replay was stopped; the log must then be closed
    */
   void recover(ReplayProgress progress, WriteRequest.Action beforeLoss) throws IOException {
@@ -286,7 +296,7 @@ final class ContainerLog {
       recover(number, indexedUpTo, leftCount == 1, beforeLoss);
     }
     for (int number : containers.withoutFile()) {
-      recoverMissing(number);
+      recoverMissing(number, beforeLoss);
     }
     if (files.isLockedReadOnly()) {
       LOG.warn("{}: the file system is read-only, so the disk is only read", files.description());
@@ -429,11 +439,14 @@ final class ContainerLog {
     }
   }
 
-  private void recoverMissing(int number) throws IOException {
+  private void recoverMissing(int number, WriteRequest.Action beforeLoss) throws IOException {
     long liveBytes = containers.liveBytes(number);
     if (liveBytes == 0) {
       containers.remove(number);
     } else {
+      // The index keeps the rows, because the owner may bring the file back.
+      missing.add(number);
+      beforeLoss.run();
       reportDamage(
           ContainerFormat.fileName(number)
               + " is missing with "

@@ -382,11 +382,25 @@ final class DiskReader {
   }
 
   List<StoredShard> list(Optional<ShardKey> after, int limit) throws IOException {
-    return onReader(
-        () ->
-            index.list(after, limit).stream()
-                .map(entry -> new StoredShard(entry.key(), entry.location().shardBytes()))
-                .toList());
+    return onReader(() -> listPresent(after, limit));
+  }
+
+  /** Leaves out the shards of missing containers, because a listed shard counts as redundancy. */
+  private List<StoredShard> listPresent(Optional<ShardKey> after, int limit) throws IOException {
+    var present = new ArrayList<StoredShard>();
+    var last = after;
+    while (true) {
+      var page = index.list(last, limit);
+      page.stream()
+          .filter(entry -> !log.isMissing(entry.location().position().container()))
+          .limit(limit - present.size())
+          .forEach(
+              entry -> present.add(new StoredShard(entry.key(), entry.location().shardBytes())));
+      if (page.size() < limit || present.size() == limit) {
+        return List.copyOf(present);
+      }
+      last = Optional.of(page.getLast().key());
+    }
   }
 
   /** Runs other work on the disk's reader threads, so that it waits in the same queue as reads. */

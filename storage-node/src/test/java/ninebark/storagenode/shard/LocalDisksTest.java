@@ -26,6 +26,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.ShardDamagedException;
+import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.DriveUse;
@@ -437,6 +438,44 @@ class LocalDisksTest {
     assertThat(disks.inspector(id(1)).orElseThrow().inspectContainer(1).damageCount()).isOne();
     assertThatThrownBy(() -> holds(1, 7)).isInstanceOf(ShardDamagedException.class);
     assertThat(holds(1, 8)).isTrue();
+  }
+
+  @Test
+  void a_disk_that_opens_without_a_container_claims_none_of_its_shards_until_it_is_back()
+      throws Exception {
+    disks.close();
+    var oneShardPerContainer = ShardStoreConfig.DEFAULT.withContainerBytes(1024);
+    disks = open(oneShardPerContainer, ReplayProgress.UNTIL_DONE);
+    for (int number = 1; number <= 4; number++) {
+      put(1, number);
+    }
+    var all = listed(1, 4);
+    var others = all.stream().filter(one -> !one.key().equals(SimulatedDisk.key(1))).toList();
+    disks.close();
+    var container = folderOf(1).resolve(ContainerFormat.fileName(1));
+    Files.move(container, folder.resolve("lost"));
+
+    disks = open(oneShardPerContainer, ReplayProgress.UNTIL_DONE);
+
+    assertThat(hasFirstIncarnation(0)).isTrue();
+    assertThat(hasFirstIncarnation(1)).describedAs("counts without a verification").isFalse();
+    // A shorter page would mean the end of the list.
+    assertThat(listed(1, 2)).isEqualTo(others.subList(0, 2));
+    assertThat(listed(1, 4)).hasSize(3).isEqualTo(others);
+    disks.close();
+    Files.move(folder.resolve("lost"), container);
+    disks = open(oneShardPerContainer, ReplayProgress.UNTIL_DONE);
+    assertThat(listed(1, 4)).isEqualTo(all);
+    assertThat(holds(1, 1)).isTrue();
+  }
+
+  private List<StoredShard> listed(int disk, int limit) throws IOException {
+    return disks.disk(id(disk)).orElseThrow().list(Optional.empty(), limit);
+  }
+
+  private boolean hasFirstIncarnation(int disk) {
+    var now = disks.disk(id(disk)).orElseThrow().incarnation();
+    return now.equals(locations.get(disk).incarnation());
   }
 
   @Test
