@@ -25,6 +25,8 @@ import ninebark.deploy.admin.user.UserCommand;
 import ninebark.deploy.membership.NotAdmittedException;
 import ninebark.deploy.process.CarrierThreads;
 import ninebark.deploy.process.StallWatchdog;
+import ninebark.deploy.process.StopSignal;
+import ninebark.deploy.process.ThreadShortage;
 import ninebark.deploy.process.Version;
 import ninebark.deploy.setup.minio.McDocuments;
 import ninebark.deploy.setup.text.Terminal;
@@ -114,6 +116,9 @@ public final class Main implements Runnable {
     // Other commands only print their errors, and need not pay for linking a native function.
     if (isServer || (arguments.length > 0 && arguments[0].equals("recover"))) {
       SystemMessages.useEnglish();
+    }
+    if (isServer) {
+      Thread.setDefaultUncaughtExceptionHandler(new ThreadShortage(StopSignal::halt));
     }
     CarrierThreads.watch(isServer ? Optional.of(StallWatchdog.ofProcess()) : Optional.empty());
     System.exit(run(arguments));
