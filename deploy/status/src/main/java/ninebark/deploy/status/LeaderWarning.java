@@ -37,6 +37,8 @@ public final class LeaderWarning implements Worker.Owner, AutoCloseable {
           FindingText.SCRUB_LATE,
           FindingText.SCRUB_TOO_SLOW,
           FindingText.REENCODING_FAILS,
+          FindingText.NOTIFICATIONS_FAIL,
+          FindingText.DELIVERY_REFUSED,
           FindingText.WORKER_LATE,
           FindingText.WORKER_BEHIND_CLIENTS,
           FindingText.WORKER_FAILS);

@@ -8,6 +8,7 @@ import java.util.List;
 import ninebark.metadata.Command;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.raft.Features;
+import ninebark.storagenode.text.Phrase;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,18 @@ class LeaderWarningTest {
     ofA = List.of();
     run(1);
     assertThat(b.finding()).isEmpty();
+  }
+
+  @Test
+  void failing_notifications_and_inventories_are_shared_too() throws Exception {
+    for (var failure :
+        List.of(
+            FindingText.NOTIFICATIONS_FAIL.with("bucket photos", "hook", "5 min", "refused", ""),
+            FindingText.DELIVERY_REFUSED.with(Phrase.of("inventory", "it is refused"), ""))) {
+      ofA = List.of(failure);
+      run(LeaderWarning.ROUNDS_UNTIL_SHARED);
+      assertThat(b.finding()).as(failure.kind()).isPresent();
+    }
   }
 
   @Test
