@@ -28,6 +28,11 @@ record CheckHistory(
     return state.adopted(plan).filter(time -> head.filter(time::isBefore).isPresent());
   }
 
+  /** Returns true if a result was saved after this check began. A check changes only its locks. */
+  boolean isOvertakenBy(BackupState.Checked saved) {
+    return last.filter(before -> before.with(saved.locks()).equals(saved)).isEmpty();
+  }
+
   boolean isSuspected(StripeId pack) {
     return last.filter(checked -> checked.damaged().contains(pack)).isPresent()
         || reported.filter(damage -> damage.packs().contains(pack)).isPresent();

@@ -322,7 +322,7 @@ final class ContentCheck implements AutoCloseable {
         Stream.concat(
             damaged.stream().filter(liveBytes::contains),
             damaged.stream().filter(pack -> !liveBytes.contains(pack)));
-    state.save(
+    var result =
         new BackupState.Checked(
             plan.access().url(),
             began,
@@ -335,11 +335,41 @@ final class ContentCheck implements AutoCloseable {
             oldest,
             locks,
             versionCount,
-            packs.totalBytes()));
+            packs.totalBytes());
+    state.update(
+        current ->
+            current.save(
+                current
+                    .checked(plan)
+                    .filter(other -> other.problemCount() > 0 && history.isOvertakenBy(other))
+                    .map(other -> withProblemsOf(other, result))
+                    .orElse(result)));
     state.endReading(plan);
     if (history.reported().isPresent()) {
       state.forget(plan, history.reported().get());
     }
+  }
+
+  /**
+   * Keeps the problems that a check at another gateway has found meanwhile, because this check may
+   * not have read those packs.
+   */
+  private static BackupState.Checked withProblemsOf(
+      BackupState.Checked other, BackupState.Checked own) {
+    return new BackupState.Checked(
+        own.url(),
+        own.time(),
+        other.passed(),
+        Math.max(own.problemCount(), other.problemCount()),
+        Stream.concat(other.damaged().stream(), own.damaged().stream())
+            .distinct()
+            .limit(MAX_RETIRED)
+            .collect(Collectors.toSet()),
+        own.sparse(),
+        own.oldest(),
+        own.locks(),
+        own.versionCount(),
+        own.storedBytes());
   }
 
   void noteSummary(KeptManifests kept) {

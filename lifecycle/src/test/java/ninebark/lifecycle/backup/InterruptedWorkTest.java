@@ -1,6 +1,7 @@
 package ninebark.lifecycle.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
@@ -9,8 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.metadata.Query;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.Versioning;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.fixture.MemoryProvider;
@@ -87,6 +90,57 @@ class InterruptedWorkTest {
     assertThat(BackupCheck.isDue(store.plan, store.state, store.now)).isFalse();
     assertThat(BackupCheck.isDue(store.plan, store.state, store.now.plus(Duration.ofHours(2))))
         .isTrue();
+  }
+
+  @Test
+  void a_check_keeps_the_damage_that_another_gateway_has_found_meanwhile() throws IOException {
+    var pack = writePacks(10).getFirst();
+    // The permission is asked after all reads.
+    PartialBackup.Permission otherCheck =
+        () -> {
+          provider.objects.get(pack)[0] ^= 1;
+          assertThat(store.check().toString()).contains(pack + ": was changed");
+          return true;
+        };
+    var time = StoreTime.at(store.now.toEpochMilli());
+    var options = new BackupCheck.Options(Duration.ZERO, Duration.ZERO, otherCheck);
+    new BackupCheck(provider, store.state, store.plan, () -> true, new Transcript(), time, options)
+        .run(false);
+
+    assertThat(store.status()).anyMatch(problem -> problem.contains("at its last check"));
+    var checked = store.state.checked(store.plan).orElseThrow();
+    assertThat(checked.passed()).isEmpty();
+    assertThat(checked.damaged()).map(ArchiveFormat::name).containsExactly(pack);
+
+    provider.objects.get(pack)[0] ^= 1;
+    assertThat(store.check().problemCount()).isZero();
+    assertThat(store.status()).noneMatch(problem -> problem.contains("at its last check"));
+  }
+
+  @Test
+  void a_restore_that_another_gateway_repeats_meanwhile_keeps_the_order_of_versions()
+      throws Exception {
+    store.withBucket(Versioning.ENABLED);
+    for (int count = 0; count < 4; count++) {
+      store.put("a", "text " + count);
+      store.delete("a");
+      store.put("b", "text " + count);
+      var _ = store.backUp();
+    }
+    var readsLeft = new AtomicInteger();
+    for (int before = 0; readsLeft.get() <= 0; before++) {
+      var successor = store.successor();
+      readsLeft.set(before + 1);
+      provider.observer =
+          _ -> {
+            if (readsLeft.decrementAndGet() == 0) {
+              assertThatCode(successor::restore).doesNotThrowAnyException();
+            }
+          };
+      var _ = successor.restore();
+      assertThat(successor.contents()).as("after %d reads", before).isEqualTo(store.contents());
+      assertThat(successor.versionIds()).isEqualTo(store.versionIds());
+    }
   }
 
   @Test
