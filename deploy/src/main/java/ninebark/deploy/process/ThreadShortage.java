@@ -9,8 +9,8 @@ import org.slf4j.LoggerFactory;
  * Ends a server in which a thread has died because the system refused it a further thread, so that
  * its service manager starts it again.
  *
- * <p>The JVM's {@code ExitOnOutOfMemoryError} does not cover that error. It ends workers and even
- * the thread of the {@link StallWatchdog}, and none of them returns when the shortage is over.
+ * <p>The JVM's {@code ExitOnOutOfMemoryError} does not cover that error, which kills workers and
+ * even the thread of the {@link StallWatchdog}, and none of them returns when the shortage is over.
  *
  * @param exit ends the process with an exit code
  */

@@ -189,8 +189,9 @@ record BucketRestore(
   }
 
   /**
-   * Only the gateway of a restore refuses to resume while that runs. A bucket that is held after a
-   * release would never be backed up again, and neither the status nor a release would find it.
+   * Places the hold again if {@code recover resume} has released it at another gateway, which does
+   * not know of this restore. Otherwise a bucket that is put on hold after that release would never
+   * be backed up again, and neither the status nor a later release would find it.
    */
   private void renewHoldIfReleased() throws IOException {
     if (hold().state().scope().isEmpty()) {

@@ -53,7 +53,7 @@ import tools.jackson.core.JacksonException;
  *
  * @param hasLocalDisks true if all disks are in this process
  * @param untilFailed returns the time until an offline disk counts as failed
- * @param maintenance its machines may stop at any moment, even if they still run
+ * @param maintenance names the machines in maintenance, which count as offline even while they run
  * @param obstacleToRelease returns the reason why the index or the keys still need a disk
  * @param afterRemoval makes the index and the keys independent of disks that have left the map
  */

@@ -78,8 +78,8 @@ public record SettingsReplication(Index index) {
   }
 
   /**
-   * Returns why a target refuses some settings. It may refuse all of them, because an access key
-   * that replicates only objects is a valid choice.
+   * Returns why a target refuses some settings. The result is also empty if it refuses all of them,
+   * because an access key that may replicate only objects is a valid choice.
    */
   static Optional<String> partialRefusal(Index index, BucketPair pair) throws IOException {
     return sent(index, pair.bucket(), pair.target().arn())
