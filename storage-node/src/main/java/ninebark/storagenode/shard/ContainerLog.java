@@ -9,8 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskFullException;
@@ -93,8 +91,7 @@ final class ContainerLog {
   private volatile Optional<Container> open = Optional.empty();
   private int lastNumber;
 
-  /** The containers with live shards whose files were missing at the opening. */
-  private final Set<Integer> missing = ConcurrentHashMap.newKeySet();
+  private final AbsentRecords absent;
 
   /** The growth of containers that the file system may not have subtracted from its free space. */
   private long uncountedBytes;
@@ -134,6 +131,7 @@ final class ContainerLog {
     this.index = index;
     this.metrics = metrics;
     containers = new ContainerTable(files, index);
+    absent = new AbsentRecords(containers, this::reportDamage);
   }
 
   /** Any thread. */
@@ -181,9 +179,9 @@ final class ContainerLog {
     return containers.file(number);
   }
 
-  /** Returns true if the shards of a container are lost until the next opening. Any thread. */
-  boolean isMissing(int number) {
-    return missing.contains(number);
+  /** Returns the records that the index knows and the files lack. Any thread. */
+  AbsentRecords absent() {
+    return absent;
   }
 
   /** Returns a view of a container in which bad sectors read as zeros. Any thread. */
@@ -445,7 +443,7 @@ final class ContainerLog {
       containers.remove(number);
     } else {
       // The index keeps the rows, because the owner may bring the file back.
-      missing.add(number);
+      absent.addMissing(number);
       beforeLoss.run();
       reportDamage(
           ContainerFormat.fileName(number)

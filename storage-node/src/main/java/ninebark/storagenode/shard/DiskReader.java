@@ -385,17 +385,17 @@ final class DiskReader {
     return onReader(() -> listPresent(after, limit));
   }
 
-  /** Leaves out the shards of missing containers, because a listed shard counts as redundancy. */
+  /** Leaves out the {@link AbsentRecords}, because a listed shard counts as redundancy. */
   private List<StoredShard> listPresent(Optional<ShardKey> after, int limit) throws IOException {
     var present = new ArrayList<StoredShard>();
     var last = after;
     while (true) {
       var page = index.list(last, limit);
-      page.stream()
-          .filter(entry -> !log.isMissing(entry.location().position().container()))
-          .limit(limit - present.size())
-          .forEach(
-              entry -> present.add(new StoredShard(entry.key(), entry.location().shardBytes())));
+      for (var entry : page) {
+        if (present.size() < limit && !log.absent().contains(entry.location())) {
+          present.add(new StoredShard(entry.key(), entry.location().shardBytes()));
+        }
+      }
       if (page.size() < limit || present.size() == limit) {
         return List.copyOf(present);
       }

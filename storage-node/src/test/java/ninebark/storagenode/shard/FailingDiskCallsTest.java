@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.nio.file.AccessDeniedException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -164,6 +165,7 @@ class FailingDiskCallsTest {
     var _ = disk.store.cached(SimulatedDisk.key(0));
     disk.store.prefetch(List.of(new ShardRange(SimulatedDisk.key(0), 0, BYTES)));
     succeeds(() -> assertHolds(0));
+    succeeds(() -> assertThat(disk.store.list(Optional.empty(), 10)).hasSameSizeAs(stored));
     for (int number : List.of(6, 7)) {
       if (succeeds(() -> disk.put(number, BYTES))) {
         stored.add(number);
@@ -206,6 +208,34 @@ class FailingDiskCallsTest {
           .as("erased shard %d", number)
           .isEmpty();
     }
+  }
+
+  @Test
+  void the_shards_of_an_inaccessible_container_are_not_listed_until_access_is_granted()
+      throws IOException {
+    prepare(true);
+    open();
+
+    failAfterListingOfIndex(new AccessDeniedException("containers"));
+    assertThat(disk.store.list(Optional.empty(), 10)).isEmpty();
+    failAfterListingOfIndex(new IOException("Too many open files"));
+    assertThat(succeeds(() -> disk.store.list(Optional.empty(), 10))).isFalse();
+
+    beforeCall = () -> {};
+    assertThat(disk.store.list(Optional.empty(), 10)).hasSize(6);
+    failAfterListingOfIndex(new AccessDeniedException("containers"));
+    assertThat(disk.store.list(Optional.empty(), 10)).as("examined only once").hasSize(6);
+    disk.store.close();
+  }
+
+  private void failAfterListingOfIndex(IOException failure) {
+    var callCount = new AtomicInteger();
+    beforeCall =
+        () -> {
+          if (callCount.getAndIncrement() > 0) {
+            throw failure;
+          }
+        };
   }
 
   @Test

@@ -23,6 +23,7 @@ import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
+import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.fixture.Seeds;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -426,6 +427,36 @@ class ShardStoreTest {
     disk.put(5, 1000);
     assertThat(disk.get(5, 0, 1000)).isEqualTo(SimulatedDisk.content(5, 1000));
     disk.store.close();
+  }
+
+  @Test
+  void a_disk_lists_no_shard_that_was_cut_off_a_full_container() throws IOException {
+    var disk = new SimulatedDisk(12);
+    for (int number = 0; number < 9; number++) {
+      disk.put(number, 20_000);
+    }
+    var all = disk.store.list(Optional.empty(), 10);
+    var second = disk.index.find(SimulatedDisk.key(1)).orElseThrow();
+    disk.store.close();
+    int length = (int) second.bodyOffset() + second.shardBytes();
+    disk.files.truncate(ContainerFormat.fileName(1), length);
+    disk.open();
+    assertThat(listedKeys(disk)).hasSize(8).doesNotContain(SimulatedDisk.key(2));
+    disk.store.close();
+
+    disk.files.truncate(ContainerFormat.fileName(1), length - 1);
+    disk.open();
+
+    assertThat(listedKeys(disk)).hasSize(7).contains(SimulatedDisk.key(0));
+    assertThat(disk.count("ninebark.disk.damaged")).as("once for each opening").isEqualTo(2);
+    disk.put(1, 20_000);
+    disk.put(2, 20_000);
+    assertThat(disk.store.list(Optional.empty(), 10)).as("after their repair").isEqualTo(all);
+    disk.store.close();
+  }
+
+  private static List<ShardKey> listedKeys(SimulatedDisk disk) throws IOException {
+    return disk.store.list(Optional.empty(), 10).stream().map(StoredShard::key).toList();
   }
 
   @Test
