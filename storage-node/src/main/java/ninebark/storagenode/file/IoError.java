@@ -70,6 +70,10 @@ public enum IoError {
     if (text.contains("read-only file system")) {
       return Optional.of(READ_ONLY);
     }
+    // EPERM, as for a file that was made immutable, has no exception of its own.
+    if (text.contains("operation not permitted")) {
+      return Optional.of(DENIED);
+    }
     return switch (cause) {
       case NoSuchFileException _, FileNotFoundException _ -> Optional.of(MISSING);
       case FileAlreadyExistsException _ -> Optional.of(EXISTS);

@@ -3,8 +3,10 @@ package ninebark.storagenode.shard;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.IoError;
 import ninebark.storagenode.shard.ContainerScan.Gap;
@@ -28,6 +30,9 @@ final class AbsentRecords {
 
   /** The containers that have been examined since the opening. Guarded by itself. */
   private final BitSet examined = new BitSet();
+
+  /** The containers whose denied access has been reported. */
+  private final Set<Integer> denied = ConcurrentHashMap.newKeySet();
 
   AbsentRecords(ContainerTable containers, Consumer<String> reportDamage) {
     this.containers = containers;
@@ -61,7 +66,7 @@ final class AbsentRecords {
     }
   }
 
-  /** Returns false if access is denied. That is not remembered, because the owner can fix it. */
+  /** Returns false if access is denied. Each call tries again, because the owner can fix that. */
   private boolean examine(int number) throws IOException {
     // Before the length, because the open container grows.
     long end = containers.endOffset(number);
@@ -75,6 +80,9 @@ final class AbsentRecords {
     } catch (IOException failure) {
       // Reads and the scrub find out what any other failure means for the shards.
       if (IoError.of(Damage.orRethrow(failure)) == IoError.DENIED) {
+        if (denied.add(number)) {
+          reportDamage.accept("a container cannot be opened: " + Failures.describe(failure));
+        }
         return false;
       }
     }

@@ -39,6 +39,7 @@ import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.BadSectorException;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.DiskFile;
+import ninebark.storagenode.file.IoError;
 import ninebark.storagenode.shard.ErrorHistory.Kind;
 import ninebark.storagenode.trace.StepKind;
 import ninebark.storagenode.trace.Trace;
@@ -450,6 +451,11 @@ final class DiskReader {
         }
       } catch (ClosedChannelException | NoSuchFileException _) {
         // The container was deleted during the read, by the reclaimer or by a user.
+      } catch (IOException failure) {
+        // For any other failure, the disk counts as not responding, and nothing is repaired.
+        throw IoError.of(failure) == IoError.DENIED
+            ? damaged(key, Failures.describe(failure))
+            : failure;
       }
       if (locate(key).equals(location) && attempt++ == ATTEMPTS) {
         metrics.damaged.increment();

@@ -1,6 +1,7 @@
 package ninebark.storagenode.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lets the calls fail that a shard store makes to its files and to its index. */
 @Tag("gate")
@@ -40,6 +43,7 @@ class FailingDiskCallsTest {
 
   private SimulatedDisk disk;
   private volatile Step beforeCall = () -> {};
+  private volatile Step beforeFileCall = () -> {};
 
   private interface Step {
     void run() throws IOException;
@@ -76,6 +80,9 @@ class FailingDiskCallsTest {
               if (mayFail(method)) {
                 try {
                   beforeCall.run();
+                  if (target instanceof DiskFile) {
+                    beforeFileCall.run();
+                  }
                 } catch (IOException failure) {
                   if (!method.getName().equals("force")) {
                     throw failure;
@@ -225,6 +232,31 @@ class FailingDiskCallsTest {
     assertThat(disk.store.list(Optional.empty(), 10)).hasSize(6);
     failAfterListingOfIndex(new AccessDeniedException("containers"));
     assertThat(disk.store.list(Optional.empty(), 10)).as("examined only once").hasSize(6);
+    disk.store.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void the_shards_of_an_inaccessible_container_count_as_damaged_until_access_is_granted(
+      boolean isImmutable) throws IOException {
+    prepare(true);
+    open();
+    var key = SimulatedDisk.key(0);
+
+    beforeFileCall =
+        () -> {
+          throw isImmutable
+              ? new FileSystemException("containers", null, "Operation not permitted")
+              : new AccessDeniedException("containers");
+        };
+
+    assertThat(disk.store.list(Optional.empty(), 10)).isEmpty();
+    // Any other failure means that the disk has not responded, so nothing would be repaired.
+    assertThatThrownBy(() -> disk.store.label(key)).isInstanceOf(ShardDamagedException.class);
+    assertThatThrownBy(() -> assertHolds(0)).isInstanceOf(ShardDamagedException.class);
+    assertThat(disk.count("ninebark.disk.damaged")).as("once for each container").isEqualTo(2);
+    beforeFileCall = () -> {};
+    assertHolds(0);
     disk.store.close();
   }
 
