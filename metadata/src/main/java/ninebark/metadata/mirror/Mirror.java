@@ -499,7 +499,7 @@ final class Mirror implements AutoCloseable {
 
   /** Copies files and fsyncs them. Unchanged ones are linked, because tables are immutable. */
   private static void copy(Path from, Path into, Optional<Path> before) throws IOException {
-    for (var file : Folders.list(from)) {
+    for (var file : Folders.listOwn(from)) {
       var target = into.resolve(file.getFileName());
       var earlier = before.map(folder -> folder.resolve(file.getFileName()));
       if (earlier.isPresent() && isSameTable(file, earlier.get())) {

@@ -308,6 +308,25 @@ class IndexMirrorsTest {
   }
 
   @Test
+  void a_mirror_is_restored_although_a_nas_has_put_its_own_folders_into_it() throws Exception {
+    insert("d1", "d2");
+    Bucket bucket;
+    try (var running = start()) {
+      running.awaitMirrors(2);
+      bucket = bucket(running);
+      put(running, bucket, "kept");
+    }
+    for (var each : Folders.walk(folder).stream().filter(Files::isDirectory).toList()) {
+      Files.createDirectories(each.resolve("@eaDir"));
+    }
+    lose("server");
+
+    try (var running = start()) {
+      assertThat(has(running, bucket, "kept")).isTrue();
+    }
+  }
+
+  @Test
   void a_mirror_that_was_left_behind_is_never_restored() throws Exception {
     insert("d1", "d2");
     Bucket bucket;

@@ -54,6 +54,11 @@ public final class Folders {
     return collect(Files.list(folder));
   }
 
+  /** Returns the entries of a folder without the {@link PlatformFiles}, in no particular order. */
+  public static List<Path> listOwn(Path folder) throws IOException {
+    return list(folder).stream().filter(entry -> !PlatformFiles.contains(entry)).toList();
+  }
+
   /** Returns the entries of a folder whose names match a glob, in no particular order. */
   public static List<Path> list(Path folder, String glob) throws IOException {
     try (var entries = Files.newDirectoryStream(folder, glob)) {

@@ -165,7 +165,7 @@ final class RocksShardIndex implements ShardIndex {
     if (!Files.exists(folder)) {
       return;
     }
-    for (var entry : Folders.list(folder)) {
+    for (var entry : Folders.listOwn(folder)) {
       Files.delete(entry);
     }
   }

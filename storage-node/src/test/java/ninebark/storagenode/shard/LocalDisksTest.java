@@ -160,6 +160,19 @@ class LocalDisksTest {
     assertThat(RocksShardIndex.isMarkedDamaged(folderOf(1).resolve("index"))).isFalse();
   }
 
+  @Test
+  void a_shard_index_is_rebuilt_although_a_nas_has_put_its_own_folder_into_it() throws Exception {
+    put(1, 7);
+    disks.close();
+    var index = folderOf(1).resolve("index");
+    Files.createFile(Files.createDirectory(index.resolve("@eaDir")).resolve("SYNOINDEX"));
+    Files.writeString(index.resolve("CURRENT"), "damaged");
+
+    disks = open();
+
+    assertThat(holds(1, 7)).isTrue();
+  }
+
   /** A rebuilding disk is never given up, so each new attempt would postpone its repair. */
   @Test
   void a_rebuild_that_has_failed_counts_as_running_only_when_it_gets_further() throws Exception {

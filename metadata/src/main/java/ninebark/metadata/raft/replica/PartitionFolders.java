@@ -102,7 +102,7 @@ final class PartitionFolders {
   List<UUID> list() throws IOException {
     var groups = new ArrayList<UUID>();
     if (Files.exists(folder)) {
-      for (var each : Folders.list(folder)) {
+      for (var each : Folders.listOwn(folder)) {
         // A partition may be split just now.
         if (!each.toString().endsWith(".part")) {
           groups.add(UUID.fromString(each.getFileName().toString()));

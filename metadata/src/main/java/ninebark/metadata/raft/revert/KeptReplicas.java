@@ -103,7 +103,7 @@ public record KeptReplicas(Path home) {
     if (Files.notExists(folder())) {
       return List.of();
     }
-    return Folders.list(folder()).stream()
+    return Folders.listOwn(folder()).stream()
         .filter(each -> Files.isDirectory(each) && !each.toString().endsWith(UNFINISHED))
         .sorted()
         .toList();

@@ -110,7 +110,7 @@ public final class Checkpoints implements StateMachineStorage {
     keepUntilNanos.put(position, System.nanoTime() + RETENTION.toNanos());
     var files = new ArrayList<FileInfo>();
     try {
-      for (var file : Folders.list(folderOf(position))) {
+      for (var file : Folders.listOwn(folderOf(position))) {
         files.add(new FileInfo(file.toAbsolutePath(), null));
       }
     } catch (IOException e) {

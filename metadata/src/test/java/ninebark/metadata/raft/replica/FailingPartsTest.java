@@ -254,6 +254,15 @@ class FailingPartsTest {
   }
 
   @Test
+  void the_folders_of_a_nas_are_neither_partitions_nor_kept_replicas() throws IOException {
+    Files.createDirectories(folder.path().resolve("partitions/@eaDir"));
+    Files.createDirectories(folder.path().resolve("kept/@eaDir"));
+
+    assertThat(new PartitionFolders(folder.path(), "r1", _ -> {}).list()).isEmpty();
+    assertThat(new KeptReplicas(folder.path()).list()).isEmpty();
+  }
+
+  @Test
   void damage_that_cannot_be_recorded_still_does_not_blame_the_root_partition() throws IOException {
     Files.createDirectory(path.resolve("resync.new"));
 
