@@ -108,6 +108,29 @@ class SecretFilesTest {
   }
 
   @Test
+  void an_outdated_data_folder_does_not_bring_back_replaced_credentials() throws Exception {
+    var drives = drives("d", 4);
+    var data = folder.resolve("data");
+    var yaml = "disks: " + drives;
+    var credentials = data.resolve("credentials");
+    var replaced = "access-key=root\nsecret-key=the-new-secret\n";
+    TestStore.start(data, yaml, Map.of()).close();
+    var forgotten = Files.move(data, folder.resolve("forgotten"));
+    TestStore.start(data, yaml, Map.of()).close();
+    Folders.writePrivately(credentials, replaced);
+    TestStore.start(data, yaml, Map.of()).close();
+    Folders.delete(data);
+    Files.move(forgotten, data);
+
+    assertThatThrownBy(() -> TestStore.start(data, yaml, Map.of()).close())
+        .hasMessageContaining(credentials + ": found other keys than the server had last");
+
+    Files.delete(credentials);
+    TestStore.start(data, yaml, Map.of()).close();
+    assertThat(credentials).hasContent(replaced);
+  }
+
+  @Test
   void a_member_survives_the_change_of_its_drives_and_other_members_count_its_shares()
       throws Exception {
     try (var machines =

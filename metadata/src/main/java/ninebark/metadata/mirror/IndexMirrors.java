@@ -305,6 +305,18 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     return SetFiles.readSet(SetFiles.beside(home).set()).map(MirrorSet::epoch).orElse(0L);
   }
 
+  /** Returns true if a replica has run, and the folder of a disk shows a later set than its own. */
+  public static boolean isOutdated(Path home, Collection<Path> disks) throws IOException {
+    long own = epoch(home);
+    for (var disk : disks) {
+      if (own > 0
+          && SetFiles.readSet(SetFiles.onFolder(disk).set()).orElse(MirrorSet.NONE).epoch() > own) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Returns true if a replica has all acknowledged changes of a former replica of its store. */
   public static boolean supersedes(Path home, Path former) throws IOException {
     return new Witnesses(home, List.of())

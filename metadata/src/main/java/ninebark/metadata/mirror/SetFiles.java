@@ -38,10 +38,18 @@ record SetFiles(Path set) {
   }
 
   static Path mirrorFolder(DiskLocation disk) {
-    return diskFolder(disk).resolve("index-mirror");
+    return mirrorFolder(diskFolder(disk));
+  }
+
+  private static Path mirrorFolder(Path disk) {
+    return disk.resolve("index-mirror");
   }
 
   static SetFiles on(DiskLocation disk) {
+    return onFolder(diskFolder(disk));
+  }
+
+  static SetFiles onFolder(Path disk) {
     return new SetFiles(mirrorFolder(disk).resolve("set"));
   }
 

@@ -186,12 +186,38 @@ public final class DiskFolders {
           hasEnded ? List.of(ROOT_KEY, CREDENTIALS) : List.of(ROOT_KEY, CREDENTIALS, MEMBERSHIP)) {
         restore(secret, data.root().resolve(secret.name()), identities.keySet());
       }
+      refuseOutdatedCredentials(data, identities);
       FileSystemProbe.report(data, responding(config));
       return data;
     } catch (IOException | ConfigException | RuntimeException failure) {
       data.close();
       throw failure;
     }
+  }
+
+  /**
+   * A changed file of credentials counts as an edit, and replaces its shares. But in a data folder
+   * that has missed a start, it may as well have keys that the owner has replaced since.
+   */
+  private static void refuseOutdatedCredentials(DataFolder data, Map<Path, DiskIdentity> identities)
+      throws IOException {
+    var disks =
+        identities.keySet().stream()
+            .filter(disk -> identities.get(disk).cluster().equals(data.cluster()))
+            .toList();
+    var file = data.credentials();
+    if (Files.exists(file)
+        && IndexMirrors.isOutdated(data.index(), disks)
+        && CREDENTIALS.find(disks).filter(last -> differs(file, last)).isPresent()) {
+      throw new IOException(
+          file
+              + ": found other keys than the server had last, in a data folder that is older than"
+              + " its disks. Move this file away, and the next start restores the last keys");
+    }
+  }
+
+  private static boolean differs(Path file, String text) {
+    return PrivateFile.readIfPossible(file).filter(found -> !found.equals(text)).isPresent();
   }
 
   /**
