@@ -73,9 +73,9 @@ import ninebark.deploy.setup.plan.Planning;
 import ninebark.deploy.status.ConfiguredClass;
 import ninebark.deploy.status.Finding;
 import ninebark.deploy.status.FindingText;
+import ninebark.deploy.status.GatewayWarnings;
 import ninebark.deploy.status.HeapUse;
 import ninebark.deploy.status.KeyStatus;
-import ninebark.deploy.status.LeaderWarning;
 import ninebark.deploy.status.MachineSpace;
 import ninebark.deploy.status.MemberStatus;
 import ninebark.deploy.status.ServerReport;
@@ -153,7 +153,7 @@ final class StoreAdmin {
   private final Optional<VoterUpkeep> voter;
   private final Optional<ClusterUpgrade> upgrade;
   private final Optional<SharedSettings> settings;
-  private final Optional<LeaderWarning> leaderWarning;
+  private final Optional<GatewayWarnings> gatewayWarnings;
   final CodeEndpoints codes;
   final DurabilityMonitor durability;
   final StatusCollector status;
@@ -215,7 +215,7 @@ final class StoreAdmin {
       // Before the first status, which would otherwise report the machines that are away.
       workers.maintenance.refresh();
     }
-    leaderWarning = members.map(_ -> resources.add(leaderWarning(inputs.name())));
+    gatewayWarnings = members.map(_ -> resources.add(gatewayWarnings(inputs.name())));
     status = resources.add(statusCollector());
     resources.add(alerter);
     space = spaceCollector();
@@ -256,7 +256,7 @@ final class StoreAdmin {
     voter.ifPresent(VoterUpkeep::start);
     upgrade.ifPresent(ClusterUpgrade::start);
     settings.ifPresent(SharedSettings::start);
-    leaderWarning.ifPresent(LeaderWarning::start);
+    gatewayWarnings.ifPresent(GatewayWarnings::start);
     answerMembers();
     var running =
         new Admission.Gateway(
@@ -333,17 +333,16 @@ final class StoreAdmin {
         .collect(Collectors.toSet());
   }
 
-  /** The collector is created later, because it asks for this warning as soon as it exists. */
-  private LeaderWarning leaderWarning(String self) {
-    return new LeaderWarning(
-        data.index, self, workers.isBackgroundLeader, () -> status.recentFindings());
+  /** The collector is created later, because it asks for these warnings as soon as it exists. */
+  private GatewayWarnings gatewayWarnings(String self) {
+    return new GatewayWarnings(data.index, self, this::gatewayNames, () -> status.recentFindings());
   }
 
   private List<Finding> ownFindings() {
     var found =
         new ArrayList<>(alerter.findings(data.map.get().activeDomains().drives().size() > 1));
     settings.ifPresent(shared -> found.addAll(shared.findings()));
-    leaderWarning.flatMap(LeaderWarning::finding).ifPresent(found::add);
+    gatewayWarnings.ifPresent(shared -> found.addAll(shared.findings()));
     long containerCount = data.ownDisks().map(LocalDisks::containerCount).orElse(0L);
     new HeapUse(containerCount, Runtime.getRuntime().maxMemory()).finding().ifPresent(found::add);
     return found;

@@ -775,11 +775,17 @@ public enum FindingText {
       "it catches up by itself if clients add less work; if the time keeps growing, see the log, limit the rate of the busiest account, or add drives",
       SUBJECT,
       PRIVATE),
-  LEADER_WARNS(
+  GATEWAY_WARNS(
+      Level.WARNING,
+      Category.NONE,
+      "gateway {gw-1} warns of a problem with its own machine or its background work",
+      "run 'ninebark status' on {gw-1} to see the problem",
+      SUBJECT),
+  GATEWAY_WARNS_OF_CLIENTS(
       Level.WARNING,
       Category.NONE,
       Cause.TENANT,
-      "gateway {gw-1} directs the background work, and warns that some of it is late or failing",
+      "gateway {gw-1} warns that background work for clients is late or failing",
       "run 'ninebark status' on {gw-1} to see which work is affected",
       SUBJECT),
   WORKER_FAILS(
