@@ -97,7 +97,7 @@
     <logback.version>1.6.6</logback.version>
     <surefire.version>3.6.1</surefire.version>
     <errorprone.version>2.50.0</errorprone.version>
-    <googlejavaformat.version>1.36.0</googlejavaformat.version>
+    <googlejavaformat.version>2.0.0</googlejavaformat.version>
 
     <!-- Error Prone takes most of the compiler's time: the launcher leaves it out where somebody only wants to run the store. -->
     <ninebark.checks>-Xplugin:ErrorProne -Xep:MissingSummary:OFF -XepExcludedPaths:.*/target/.*generated-.*</ninebark.checks>
@@ -692,7 +692,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes>

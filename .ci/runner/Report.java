@@ -136,14 +136,13 @@ final class Report {
     var lines =
         entries.stream()
             .filter(entry -> entry.wallTime().toSeconds() >= Durations.MIN_RECORDED_SECONDS)
-            .map(
-                entry ->
-                    "%s %s %d %d"
-                        .formatted(
-                            suite,
-                            entry.job().name(),
-                            entry.wallTime().toSeconds(),
-                            entry.outcome().cpuTime().toSeconds()))
+            .map(entry ->
+                "%s %s %d %d"
+                    .formatted(
+                        suite,
+                        entry.job().name(),
+                        entry.wallTime().toSeconds(),
+                        entry.outcome().cpuTime().toSeconds()))
             .sorted()
             .toList();
     Files.write(file, lines, StandardOpenOption.CREATE, StandardOpenOption.APPEND);

@@ -65,9 +65,8 @@ final class TestQueue {
   public static void main(String[] arguments) throws IOException, InterruptedException {
     Runtime.getRuntime()
         .addShutdownHook(
-            new Thread(
-                () ->
-                    ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly)));
+            new Thread(() ->
+                ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly)));
     var selection = arguments[0];
     var suite =
         Character.isLowerCase(selection.charAt(0))
@@ -97,9 +96,8 @@ final class TestQueue {
   private Optional<Duration> timeLimit() {
     return properties.stream()
         .filter(property -> property.startsWith(TIME_LIMIT_OPTION))
-        .map(
-            property ->
-                Duration.ofSeconds(Long.parseLong(property.substring(TIME_LIMIT_OPTION.length()))))
+        .map(property ->
+            Duration.ofSeconds(Long.parseLong(property.substring(TIME_LIMIT_OPTION.length()))))
         .findFirst()
         .or(() -> isParallel() ? Optional.of(TIME_LIMIT) : Optional.empty());
   }
@@ -141,11 +139,10 @@ final class TestQueue {
     var ready = waiting.stream().filter(TestQueue::mayStart).toList();
     return ready.stream()
         .findFirst()
-        .map(
-            longest ->
-                durations.isShort(longest)
-                    ? ready.stream().filter(this::hasIdleJvm).findFirst().orElse(longest)
-                    : longest);
+        .map(longest ->
+            durations.isShort(longest)
+                ? ready.stream().filter(this::hasIdleJvm).findFirst().orElse(longest)
+                : longest);
   }
 
   private boolean hasIdleJvm(Job job) {

@@ -540,16 +540,15 @@ final class RecoverCommand extends CommandGroup {
       if (addsHold && found.isEmpty()) {
         Files.delete(data.pendingHold());
       }
-      return found.map(
-          mirror ->
-              ("%s from its mirror on %s. Its newest change is of %s. It is complete, unless this"
-                      + " disk was missing when the store ran last.")
-                  .formatted(
-                      dry
-                          ? "Dry run, nothing was changed: the index can be restored"
-                          : "The index is restored",
-                      mirror.disk().drive(),
-                      mirror.newest()));
+      return found.map(mirror ->
+          ("%s from its mirror on %s. Its newest change is of %s. It is complete, unless this"
+                  + " disk was missing when the store ran last.")
+              .formatted(
+                  dry
+                      ? "Dry run, nothing was changed: the index can be restored"
+                      : "The index is restored",
+                  mirror.disk().drive(),
+                  mirror.newest()));
     }
   }
 

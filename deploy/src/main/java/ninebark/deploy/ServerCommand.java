@@ -428,11 +428,10 @@ final class ServerCommand implements Callable<Integer> {
     var folder =
         namesDataFolder
             ? Optional.of(named.getFirst())
-            : data.or(
-                () ->
-                    drives.isEmpty() || config.isPresent()
-                        ? Optional.empty()
-                        : Optional.of(DiskFolders.dataFolderOn(drives)));
+            : data.or(() ->
+                drives.isEmpty() || config.isPresent()
+                    ? Optional.empty()
+                    : Optional.of(DiskFolders.dataFolderOn(drives)));
     return settings.at(folder, drives, listen, admin, certificates());
   }
 
@@ -529,10 +528,8 @@ final class ServerCommand implements Callable<Integer> {
     @Override
     public InetSocketAddress convert(String text) {
       return HostPort.parse(MinioVariables.address(text))
-          .orElseThrow(
-              () ->
-                  new CommandLine.TypeConversionException(
-                      "expected HOST:PORT, found '" + text + "'"));
+          .orElseThrow(() ->
+              new CommandLine.TypeConversionException("expected HOST:PORT, found '" + text + "'"));
     }
   }
 }

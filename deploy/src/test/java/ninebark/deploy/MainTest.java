@@ -62,11 +62,11 @@ class MainTest {
             folder.resolve("script"),
             out
                 + """
-    compopt() { :; } # It needs a terminal.
-                tab() { COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE="$*"; _complete_ninebark; echo "${COMPREPLY[@]}"; }
-    tab ninebark disk repl
-    tab ninebark status --det
-    """);
+                compopt() { :; } # It needs a terminal.
+                            tab() { COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE="$*"; _complete_ninebark; echo "${COMPREPLY[@]}"; }
+                tab ninebark disk repl
+                tab ninebark status --det
+                """);
     assertThat(Program.run(new ProcessBuilder("bash", script.toString()), Duration.ofMinutes(1)))
         .isEqualTo("replace\n--details\n");
   }

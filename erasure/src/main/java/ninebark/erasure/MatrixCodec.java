@@ -152,10 +152,9 @@ final class MatrixCodec implements Codec {
         generator
             .selectRows(inputs)
             .inverse()
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "singular decode matrix of " + scheme + " for " + present));
+            .orElseThrow(() ->
+                new IllegalStateException(
+                    "singular decode matrix of " + scheme + " for " + present));
     var transform = kernel.prepare(generator.selectRows(outputs).times(repair));
     return new Plan(present, wanted, inputs, outputs, transform);
   }

@@ -102,14 +102,13 @@ public final class AccessExplainer {
     var shownName =
         byName.isPresent() ? name : "access key " + name + " of " + principal.caller().arn();
     var request = request(principal, RequestOrigin.NOT_SENT, access, bucket);
-    return RequestAuthorizer.reading(
-        () -> {
-          var explanation = Authorizer.explain(request);
-          return isDisabled(principal)
-              ? new Answer(
-                  shownName, Requirements.NEVER, new Explanation(DISABLED, explanation.policies()))
-              : new Answer(shownName, Requirements.of(request), explanation);
-        });
+    return RequestAuthorizer.reading(() -> {
+      var explanation = Authorizer.explain(request);
+      return isDisabled(principal)
+          ? new Answer(
+              shownName, Requirements.NEVER, new Explanation(DISABLED, explanation.policies()))
+          : new Answer(shownName, Requirements.of(request), explanation);
+    });
   }
 
   /** Returns true if all requests of a principal are refused, whatever its policies allow. */
@@ -220,10 +219,9 @@ public final class AccessExplainer {
       Principal principal, RequestOrigin origin, Access access, Bucket bucket) throws IOException {
     var operation =
         Arrays.stream(S3Operation.values())
-            .filter(
-                each ->
-                    each.action().equals(access.action())
-                        || each.versionAction().equals(access.action()))
+            .filter(each ->
+                each.action().equals(access.action())
+                    || each.versionAction().equals(access.action()))
             .findFirst()
             .orElseThrow(
                 () -> new IllegalArgumentException("unknown S3 action " + access.action()));

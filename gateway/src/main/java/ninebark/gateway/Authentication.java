@@ -98,14 +98,13 @@ record Authentication(
     return new RequestOrigin(
             exchange.clientAddress(),
             exchange.isEncrypted(),
-            verified.map(
-                signature ->
-                    new RequestOrigin.Signature(
-                        signature.presigned()
-                            ? RequestOrigin.SignaturePlace.QUERY
-                            : RequestOrigin.SignaturePlace.HEADER,
-                        signature.legacy(),
-                        signature.signedAt())),
+            verified.map(signature ->
+                new RequestOrigin.Signature(
+                    signature.presigned()
+                        ? RequestOrigin.SignaturePlace.QUERY
+                        : RequestOrigin.SignaturePlace.HEADER,
+                    signature.legacy(),
+                    signature.signedAt())),
             verified
                 .map(VerifiedSignature::payload)
                 .orElse(new PayloadMode.Unsigned())

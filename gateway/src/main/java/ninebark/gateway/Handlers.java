@@ -46,15 +46,14 @@ record Handlers(
         bucket.map(Bucket::hasOrigin).orElse(false) || headers.has("x-amz-copy-source");
     return (readsThrough ? readingThrough : operations)
         .of(operation)
-        .orElseThrow(
-            () ->
-                S3Error.NOT_IMPLEMENTED
-                    .because(
-                        "The operation "
-                            + operation.label()
-                            + " is not implemented."
-                            + (operation == S3Operation.SELECT_OBJECT_CONTENT ? SELECT_HINT : ""))
-                    .with("Operation", operation.label()));
+        .orElseThrow(() ->
+            S3Error.NOT_IMPLEMENTED
+                .because(
+                    "The operation "
+                        + operation.label()
+                        + " is not implemented."
+                        + (operation == S3Operation.SELECT_OBJECT_CONTENT ? SELECT_HINT : ""))
+                .with("Operation", operation.label()));
   }
 
   /**

@@ -47,14 +47,13 @@ final class LongResponses {
   void send(Sending sending) throws IOException {
     var client = ClientId.current();
     var task =
-        new FutureTask<>(
-            () ->
-                Responses.asClient(
-                    client,
-                    () -> {
-                      sending.run();
-                      return client;
-                    }));
+        new FutureTask<>(() ->
+            Responses.asClient(
+                client,
+                () -> {
+                  sending.run();
+                  return client;
+                }));
     threads.execute(Trace.carry(task));
     try {
       var _ = Uninterruptibly.await(task::get);

@@ -139,10 +139,9 @@ record RequestAuthorizer(
         identities
             .accounts()
             .named(owner)
-            .orElseThrow(
-                () ->
-                    S3Error.ACCESS_DENIED.because(
-                        "This store has no account " + owner + ", which owns the bucket"));
+            .orElseThrow(() ->
+                S3Error.ACCESS_DENIED.because(
+                    "This store has no account " + owner + ", which owns the bucket"));
     return new Principal.Authenticated(
         account.id(), account.displayName(), authenticated.accessKeyId(), account.rootUser());
   }
@@ -276,13 +275,12 @@ record RequestAuthorizer(
     // An object without an owner belongs to the bucket's owner.
     return resource
         .object()
-        .map(
-            each ->
-                new AccessControlList(
-                    each.owner().equals(new Principal.Anonymous().account())
-                        ? bucket.owner()
-                        : each.owner(),
-                    each.grants()));
+        .map(each ->
+            new AccessControlList(
+                each.owner().equals(new Principal.Anonymous().account())
+                    ? bucket.owner()
+                    : each.owner(),
+                each.grants()));
   }
 
   /** Returns the ARN of an object, a bucket, or all buckets. */

@@ -207,11 +207,10 @@ final class RequestPipeline implements HttpService {
       identities.requireRootKey();
       running
           .trace()
-          .call(
-              () -> {
-                handler.handle(exchange, accessRecord);
-                return true;
-              });
+          .call(() -> {
+            handler.handle(exchange, accessRecord);
+            return true;
+          });
     } catch (S3Exception refused) {
       errorWriter.write(accessRecord, refused);
     } catch (ClientConnectionException failure) {

@@ -99,10 +99,8 @@ record Responses(
       throws IOException {
     streamed
         .stored()
-        .ifPresent(
-            content ->
-                RequestMemory.reserve(
-                    exchange, ContentReader.extentBytes(content, streamed.length())));
+        .ifPresent(content ->
+            RequestMemory.reserve(exchange, ContentReader.extentBytes(content, streamed.length())));
     accessRecord.responseLength = streamed.length();
     // The first piece is read before the response head is sent: a read failure can still become an
     // error response.

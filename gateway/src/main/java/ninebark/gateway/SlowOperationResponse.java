@@ -37,13 +37,12 @@ record SlowOperationResponse(Responses responses, RequestFailures failures, Dura
       throws IOException {
     var context = MDC.getCopyOfContextMap();
     var task =
-        new FutureTask<>(
-            () -> {
-              if (context != null) {
-                MDC.setContextMap(context);
-              }
-              return operation.call();
-            });
+        new FutureTask<>(() -> {
+          if (context != null) {
+            MDC.setContextMap(context);
+          }
+          return operation.call();
+        });
     var budget = RequestBudget.current();
     Thread.ofVirtual().start(Trace.carry(() -> budget.run(task)));
     long timeout = delay.toMillis();

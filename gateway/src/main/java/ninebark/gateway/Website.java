@@ -90,12 +90,10 @@ record Website(
 
   private String bucketName(String host) {
     return Address.bucketOfHost(host, config.baseDomains())
-        .orElseGet(
-            () -> {
-              int colon = host.lastIndexOf(':');
-              return Texts.lowerCase(
-                  colon > host.lastIndexOf(']') ? host.substring(0, colon) : host);
-            });
+        .orElseGet(() -> {
+          int colon = host.lastIndexOf(':');
+          return Texts.lowerCase(colon > host.lastIndexOf(']') ? host.substring(0, colon) : host);
+        });
   }
 
   private void serve(Exchange exchange, AccessRecord accessRecord, Address address, String key)
@@ -110,9 +108,8 @@ record Website(
     var website =
         documents
             .find(bucket, WebsiteDocument.KIND)
-            .orElseThrow(
-                () ->
-                    S3Error.NO_SUCH_WEBSITE_CONFIGURATION.with("BucketName", accessRecord.bucket));
+            .orElseThrow(() ->
+                S3Error.NO_SUCH_WEBSITE_CONFIGURATION.with("BucketName", accessRecord.bucket));
     switch (website) {
       case RedirectAll(var host, var protocol) -> {
         var target = exchange.target();
@@ -245,13 +242,12 @@ record Website(
       var target =
           redirect
               .change()
-              .map(
-                  change ->
-                      switch (change) {
-                        case KeyReplacement.Key(var key) -> key;
-                        case KeyReplacement.Prefix(var prefix) ->
-                            prefix + key.substring(rule.keyPrefix().orElse("").length());
-                      })
+              .map(change ->
+                  switch (change) {
+                    case KeyReplacement.Key(var key) -> key;
+                    case KeyReplacement.Prefix(var prefix) ->
+                        prefix + key.substring(rule.keyPrefix().orElse("").length());
+                  })
               .orElse(key);
       website.redirect(
           exchange,
@@ -308,13 +304,12 @@ record Website(
     item(text, "RequestId", requestId);
     item(text, "HostId", RequestIds.extended(requestId));
     text.append("</ul>\n");
-    errorPageFailure.ifPresent(
-        pageFailure -> {
-          text.append("<h3>An Error Occurred While Attempting to Retrieve a Custom Error ");
-          text.append("Document</h3>\n<ul>\n");
-          describe(text, pageFailure);
-          text.append("</ul>\n");
-        });
+    errorPageFailure.ifPresent(pageFailure -> {
+      text.append("<h3>An Error Occurred While Attempting to Retrieve a Custom Error ");
+      text.append("Document</h3>\n<ul>\n");
+      describe(text, pageFailure);
+      text.append("</ul>\n");
+    });
     return text.append("<hr/>\n</body>\n</html>\n").toString().getBytes(StandardCharsets.UTF_8);
   }
 

@@ -116,7 +116,8 @@ class AccessExplainerTest {
         """
         {"Version":"2012-10-17","Statement":{"Sid":"slow","Effect":"Deny","Principal":"*",
         "Action":"s3:ListBucket","Resource":"arn:aws:s3:::costly",
-        "Condition":{"StringLike":{"aws:Referer":"*${aws:UserAgent}b"}}}}""";
+        "Condition":{"StringLike":{"aws:Referer":"*${aws:UserAgent}b"}}}}\
+        """;
     assertThat(http.put("/costly?policy", policy).status()).isEqualTo(204);
 
     var refused =

@@ -38,10 +38,9 @@ class ActingForAccountTest {
   }
 
   private static void list(S3Client client, String bucket, AccountId account) {
-    client.listObjectsV2(
-        r ->
-            r.bucket(bucket)
-                .overrideConfiguration(c -> c.putHeader(AccountHeader.NAME, account.value())));
+    client.listObjectsV2(r ->
+        r.bucket(bucket)
+            .overrideConfiguration(c -> c.putHeader(AccountHeader.NAME, account.value())));
   }
 
   private static void assertDenied(S3Client client, String bucket, AccountId account, String why) {
@@ -79,10 +78,9 @@ class ActingForAccountTest {
   }
 
   private static void create(S3Client client, String bucket, AccountId account) {
-    client.createBucket(
-        r ->
-            r.bucket(bucket)
-                .overrideConfiguration(c -> c.putHeader(AccountHeader.NAME, account.value())));
+    client.createBucket(r ->
+        r.bucket(bucket)
+            .overrideConfiguration(c -> c.putHeader(AccountHeader.NAME, account.value())));
   }
 
   @Test

@@ -224,16 +224,15 @@ class AdminServerTest {
     var key = iam.createAccessKey(r -> r.userName("monitor")).accessKey();
     var monitor = signer(key.accessKeyId(), key.secretAccessKey());
     assertThat(status(monitor).body()).contains("ninebark:GetStatus");
-    iam.putUserPolicy(
-        r ->
-            r.userName("monitor")
-                .policyName("status")
-                .policyDocument(
-                    """
-                    {"Version": "2012-10-17", "Statement": [
-                      {"Effect": "Allow", "Action": "ninebark:Get*", "Resource": "*",
-                       "Condition": {"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}}}]}
-                    """));
+    iam.putUserPolicy(r ->
+        r.userName("monitor")
+            .policyName("status")
+            .policyDocument(
+                """
+                {"Version": "2012-10-17", "Statement": [
+                  {"Effect": "Allow", "Action": "ninebark:Get*", "Resource": "*",
+                   "Condition": {"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}}}]}
+                """));
     assertThat(status(monitor).statusCode()).isEqualTo(200);
     var fail = signed(monitor, admin, "POST", "/fail", "body", command(admin, "user"));
     assertThat(send(fail).body()).contains("ninebark:ManageDisks");

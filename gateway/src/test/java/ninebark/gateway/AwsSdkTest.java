@@ -132,13 +132,12 @@ class AwsSdkTest {
       parts.add(CompletedPart.builder().partNumber(number).eTag(done.eTag()).build());
     }
     var completed =
-        s3.completeMultipartUpload(
-            request ->
-                request
-                    .bucket(BUCKET)
-                    .key("parts")
-                    .uploadId(upload.uploadId())
-                    .multipartUpload(list -> list.parts(parts)));
+        s3.completeMultipartUpload(request ->
+            request
+                .bucket(BUCKET)
+                .key("parts")
+                .uploadId(upload.uploadId())
+                .multipartUpload(list -> list.parts(parts)));
     assertThat(completed.eTag()).endsWith("-2\"");
     var whole = get("parts");
     assertThat(whole.asByteArray()).startsWith(first).endsWith(second);
@@ -183,20 +182,18 @@ class AwsSdkTest {
             .toList();
     assertThat(listed).containsExactlyInAnyOrderElementsOf(keys);
     assertThat(listed)
-        .isSortedAccordingTo(
-            (one, other) ->
-                java.util.Arrays.compareUnsigned(
-                    one.getBytes(StandardCharsets.UTF_8), other.getBytes(StandardCharsets.UTF_8)));
+        .isSortedAccordingTo((one, other) ->
+            java.util.Arrays.compareUnsigned(
+                one.getBytes(StandardCharsets.UTF_8), other.getBytes(StandardCharsets.UTF_8)));
   }
 
   @Test
   void conditions_on_writes_are_evaluated() {
     s3.putObject(request -> request.bucket(BUCKET).key("once"), RequestBody.fromString("first"));
-    assertThatThrownBy(
-            () ->
-                s3.putObject(
-                    request -> request.bucket(BUCKET).key("once").ifNoneMatch("*"),
-                    RequestBody.fromString("second")))
+    assertThatThrownBy(() ->
+            s3.putObject(
+                request -> request.bucket(BUCKET).key("once").ifNoneMatch("*"),
+                RequestBody.fromString("second")))
         .isInstanceOfSatisfying(
             S3Exception.class, failed -> assertThat(failed.statusCode()).isEqualTo(412));
     var etag = s3.headObject(request -> request.bucket(BUCKET).key("once")).eTag();
@@ -212,15 +209,13 @@ class AwsSdkTest {
     s3.putObject(request -> request.bucket(BUCKET).key("gone/2"), RequestBody.fromString("2"));
     s3.deleteObject(request -> request.bucket(BUCKET).key("gone/1"));
     var reply =
-        s3.deleteObjects(
-            request ->
-                request
-                    .bucket(BUCKET)
-                    .delete(
-                        list ->
-                            list.objects(
-                                ObjectIdentifier.builder().key("gone/2").build(),
-                                ObjectIdentifier.builder().key("gone/never").build())));
+        s3.deleteObjects(request ->
+            request
+                .bucket(BUCKET)
+                .delete(list ->
+                    list.objects(
+                        ObjectIdentifier.builder().key("gone/2").build(),
+                        ObjectIdentifier.builder().key("gone/never").build())));
     assertThat(reply.deleted()).hasSize(2);
     assertThat(reply.errors()).isEmpty();
     assertThatThrownBy(() -> get("gone/1")).isInstanceOf(NoSuchKeyException.class);

@@ -153,8 +153,8 @@ class ConsoleTest {
     rights.POST(
         HttpRequest.BodyPublishers.ofString(
             """
-        {"rights": [{"action": "s3:ListBucket", "bucket": "docs", "key": "a/"}, {"action": "s3:ListBucket", "bucket": "docs", "key": "b/"}]}
-        """));
+            {"rights": [{"action": "s3:ListBucket", "bucket": "docs", "key": "a/"}, {"action": "s3:ListBucket", "bucket": "docs", "key": "b/"}]}
+            """));
     assertThat(send(rights).body()).isEqualToIgnoringWhitespace("[true, false]");
     // The session ends with the key of its login.
     var delete =
@@ -350,8 +350,8 @@ class ConsoleTest {
     var body =
         call.equals("link")
             ? """
-              {"endpoint": "http://store", "bucket": "docs", "key": "a", "version": "", "seconds": 60}
-              """
+            {"endpoint": "http://store", "bucket": "docs", "key": "a", "version": "", "seconds": 60}
+            """
             : "{\"rights\": []}";
     int port = admin.address().getPort();
     var head =

@@ -38,10 +38,9 @@ class DeclarationsTest {
   void invalid_rules_are_refused_with_the_configuration() {
     for (var rules :
         List.of("{", "[]", CORS, LIFECYCLE.replace("3", "0"), LIFECYCLE.replace("Days", "Day"))) {
-      assertThatThrownBy(
-              () ->
-                  new DeclareConfig.BucketConfig(
-                      false, false, false, Optional.of(rules), Optional.empty()))
+      assertThatThrownBy(() ->
+              new DeclareConfig.BucketConfig(
+                  false, false, false, Optional.of(rules), Optional.empty()))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageStartingWith("lifecycle: ");
     }
@@ -113,10 +112,8 @@ class DeclarationsTest {
   void keys_and_buckets_of_others_and_unknown_policies_are_refused() throws Exception {
     try (var store = TestStore.start()) {
       var identities = store.identities();
-      assertThatThrownBy(
-              () ->
-                  apply(
-                      store, identities, declaration(TestStore.ACCESS_KEY, "first-secret", "own")))
+      assertThatThrownBy(() ->
+              apply(store, identities, declaration(TestStore.ACCESS_KEY, "first-secret", "own")))
           .hasMessageContaining("another user has this access key");
       assertThatThrownBy(() -> apply(store, identities, declaration("app", "first-secret", "typo")))
           .hasMessageContaining("found 'typo'");
@@ -187,10 +184,9 @@ class DeclarationsTest {
       var _ =
           store.index.submitAll(
               IntStream.range(0, 10_000)
-                  .mapToObj(
-                      n ->
-                          new Command.CreateBucket(
-                              new BucketName("bucket-" + n), TestStore.ROOT, "us-east-1"))
+                  .mapToObj(n ->
+                      new Command.CreateBucket(
+                          new BucketName("bucket-" + n), TestStore.ROOT, "us-east-1"))
                   .toList());
 
       new DeclaredBuckets(store.index, TestStore.ROOT, "us-east-1", false, false, _ -> true)

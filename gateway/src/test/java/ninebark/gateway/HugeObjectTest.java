@@ -156,15 +156,13 @@ class HugeObjectTest {
     var pages = s3.listPartsPaginator(r -> r.bucket(BUCKET).key("huge").uploadId(upload));
     var parts =
         pages.parts().stream()
-            .map(
-                part ->
-                    CompletedPart.builder().partNumber(part.partNumber()).eTag(part.eTag()).build())
+            .map(part ->
+                CompletedPart.builder().partNumber(part.partNumber()).eTag(part.eTag()).build())
             .toList();
     assertThat(pages.stream()).hasSizeGreaterThan(1);
     assertThat(parts).hasSize(object.partCount());
-    s3.completeMultipartUpload(
-        r ->
-            r.bucket(BUCKET).key("huge").uploadId(upload).multipartUpload(all -> all.parts(parts)));
+    s3.completeMultipartUpload(r ->
+        r.bucket(BUCKET).key("huge").uploadId(upload).multipartUpload(all -> all.parts(parts)));
     assertThat(
             s3.getObjectAttributes(
                     r -> r.bucket(BUCKET).key("huge").objectAttributesWithStrings("ObjectParts"))
@@ -201,15 +199,14 @@ class HugeObjectTest {
         List.<Runnable>of(
             () -> assertThat(read("single", 500L * STRIPE_BYTES, STRIPE_BYTES)).isEqualTo(stripe),
             () ->
-                s3.uploadPartCopy(
-                    r ->
-                        r.sourceBucket(BUCKET)
-                            .sourceKey("single")
-                            .copySourceRange("bytes=100000-100009")
-                            .destinationBucket(BUCKET)
-                            .destinationKey("copy")
-                            .uploadId(upload)
-                            .partNumber(1)))) {
+                s3.uploadPartCopy(r ->
+                    r.sourceBucket(BUCKET)
+                        .sourceKey("single")
+                        .copySourceRange("bytes=100000-100009")
+                        .destinationBucket(BUCKET)
+                        .destinationKey("copy")
+                        .uploadId(upload)
+                        .partNumber(1)))) {
       returned.clear();
       whileReading(
           request,
@@ -229,13 +226,12 @@ class HugeObjectTest {
           List.<Runnable>of(
               () -> client.getObjectAsBytes(r -> r.bucket(BUCKET).key("single")),
               () ->
-                  client.copyObject(
-                      r ->
-                          r.sourceBucket(BUCKET)
-                              .sourceKey("single")
-                              .destinationBucket(BUCKET)
-                              .destinationKey("copy")
-                              .storageClass("REDUCED_REDUNDANCY")))) {
+                  client.copyObject(r ->
+                      r.sourceBucket(BUCKET)
+                          .sourceKey("single")
+                          .destinationBucket(BUCKET)
+                          .destinationKey("copy")
+                          .storageClass("REDUCED_REDUNDANCY")))) {
         whileReading(
             request,
             () -> assertThat(reserved.value()).isGreaterThan(200.0 * LARGEST_PART_EXTENTS));

@@ -60,12 +60,10 @@ class LongResponsesTest {
   @Test
   void a_failure_reaches_the_request() {
     var failure = new IOException("unreadable");
-    assertThatThrownBy(
-            () ->
-                responses.send(
-                    () -> {
-                      throw failure;
-                    }))
+    assertThatThrownBy(() ->
+            responses.send(() -> {
+              throw failure;
+            }))
         .isSameAs(failure);
   }
 }

@@ -43,11 +43,10 @@ final class RawConnection implements AutoCloseable {
   void sendHead(String method, String target, byte[] body, String... lines) throws IOException {
     var headers = Headers.builder().add("host", "localhost");
     Arrays.stream(lines)
-        .forEach(
-            line ->
-                headers.add(
-                    line.substring(0, line.indexOf(':')),
-                    line.substring(line.indexOf(':') + 1).strip()));
+        .forEach(line ->
+            headers.add(
+                line.substring(0, line.indexOf(':')),
+                line.substring(line.indexOf(':') + 1).strip()));
     var parsed = Target.parse(target).orElseThrow();
     var signed =
         SIGNER

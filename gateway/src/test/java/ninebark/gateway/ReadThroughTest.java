@@ -63,15 +63,14 @@ class ReadThroughTest {
   static void start() {
     oldStore = TestStore.start();
     newStore =
-        TestStore.start(
-            config ->
+        TestStore.start(config ->
+            Changed.with(
+                config,
+                "limits",
                 Changed.with(
-                    config,
-                    "limits",
-                    Changed.with(
-                        config.limits(),
-                        "internal",
-                        Changed.with(config.limits().internal(), "originTimeout", TIMEOUT))));
+                    config.limits(),
+                    "internal",
+                    Changed.with(config.limits().internal(), "originTimeout", TIMEOUT))));
     before = oldStore.sdk();
     after = newStore.sdk();
   }
@@ -124,11 +123,10 @@ class ReadThroughTest {
                 .maxKeys(pageSize)
                 .build());
     return pages.stream()
-        .flatMap(
-            page ->
-                Stream.concat(
-                    page.contents().stream().map(S3Object::key),
-                    page.commonPrefixes().stream().map(CommonPrefix::prefix)))
+        .flatMap(page ->
+            Stream.concat(
+                page.contents().stream().map(S3Object::key),
+                page.commonPrefixes().stream().map(CommonPrefix::prefix)))
         .toList();
   }
 
@@ -194,14 +192,12 @@ class ReadThroughTest {
     put(after, "dir/3", "new");
     put(after, "z", "new");
     after.deleteObject(r -> r.bucket(bucket).key("gone/1"));
-    after.deleteObjects(
-        r ->
-            r.bucket(bucket)
-                .delete(
-                    d ->
-                        d.objects(
-                            ObjectIdentifier.builder().key("gone/2").build(),
-                            ObjectIdentifier.builder().key("dir/1").build())));
+    after.deleteObjects(r ->
+        r.bucket(bucket)
+            .delete(d ->
+                d.objects(
+                    ObjectIdentifier.builder().key("gone/2").build(),
+                    ObjectIdentifier.builder().key("dir/1").build())));
 
     for (int pageSize : new int[] {1, 2, 1000}) {
       assertThat(list("", "", pageSize)).containsExactly("a", "b", "dir/2", "dir/3", "z");
@@ -250,23 +246,21 @@ class ReadThroughTest {
     var etag = before.headObject(r -> r.bucket(bucket).key("match")).eTag();
 
     assertThat(
-            statusOf(
-                () ->
-                    after.putObject(
-                        r -> r.bucket(bucket).key("condition").ifNoneMatch("*"),
-                        RequestBody.fromString("new"))))
+            statusOf(() ->
+                after.putObject(
+                    r -> r.bucket(bucket).key("condition").ifNoneMatch("*"),
+                    RequestBody.fromString("new"))))
         .isEqualTo(412);
     after.putObject(
         r -> r.bucket(bucket).key("match").ifMatch(etag), RequestBody.fromString("new"));
     assertThat(get("match")).isEqualTo("new");
 
     after.createBucket(r -> r.bucket(bucket + "-copy"));
-    after.copyObject(
-        r ->
-            r.sourceBucket(bucket)
-                .sourceKey("source")
-                .destinationBucket(bucket + "-copy")
-                .destinationKey("copy"));
+    after.copyObject(r ->
+        r.sourceBucket(bucket)
+            .sourceKey("source")
+            .destinationBucket(bucket + "-copy")
+            .destinationKey("copy"));
     assertThat(after.getObjectAsBytes(r -> r.bucket(bucket + "-copy").key("copy")).asUtf8String())
         .isEqualTo("old");
 

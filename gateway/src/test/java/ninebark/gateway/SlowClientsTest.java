@@ -183,11 +183,10 @@ class SlowClientsTest {
     for (int i = 0; i < 30; i++) {
       var socket = connect(0);
       var head = requests.get(i % requests.size());
-      responses.add(
-          () -> {
-            send(socket, head + new String(body, StandardCharsets.ISO_8859_1));
-            return status(socket);
-          });
+      responses.add(() -> {
+        send(socket, head + new String(body, StandardCharsets.ISO_8859_1));
+        return status(socket);
+      });
     }
     try (var threads = Executors.newFixedThreadPool(responses.size())) {
       var sent = responses.stream().map(threads::submit).toList();

@@ -32,7 +32,8 @@ class SmallUploadsTest {
   private static final String DENIAL =
       """
       {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Principal": "*",
-        "Action": "s3:PutObject", "Resource": "arn:aws:s3:::bucket/*"}]}""";
+        "Action": "s3:PutObject", "Resource": "arn:aws:s3:::bucket/*"}]}\
+      """;
 
   private static TestStore store;
   private static S3Client first;
@@ -162,13 +163,11 @@ class SmallUploadsTest {
   @Test
   void other_changes_of_settings_do_not_damage_the_body() {
     var client = clientOfSecond(TestStore.ACCESS_KEY, TestStore.SECRET_KEY);
-    index.beforeCommand.set(
-        () ->
-            first.putBucketTagging(
-                request ->
-                    request
-                        .bucket("bucket")
-                        .tagging(tags -> tags.tagSet(Tag.builder().key("k").value("v").build()))));
+    index.beforeCommand.set(() ->
+        first.putBucketTagging(request ->
+            request
+                .bucket("bucket")
+                .tagging(tags -> tags.tagSet(Tag.builder().key("k").value("v").build()))));
     put(client, "complete");
     assertThat(stored()).isEqualTo("complete");
   }
@@ -178,21 +177,20 @@ class SmallUploadsTest {
     try (var iam = store.iam()) {
       iam.createUser(request -> request.userName("u"));
       var key = iam.createAccessKey(request -> request.userName("u")).accessKey();
-      iam.putUserPolicy(
-          request ->
-              request
-                  .userName("u")
-                  .policyName("all")
-                  .policyDocument(
-                      """
-                      {"Version": "2012-10-17", "Statement": [
-                        {"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]}"""));
+      iam.putUserPolicy(request ->
+          request
+              .userName("u")
+              .policyName("all")
+              .policyDocument(
+                  """
+                  {"Version": "2012-10-17", "Statement": [
+                    {"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]}\
+                  """));
       var client = clientOfSecond(key.accessKeyId(), key.secretAccessKey());
       put(client, "by the user");
       put(client, "once more");
-      iam.updateAccessKey(
-          request ->
-              request.userName("u").accessKeyId(key.accessKeyId()).status(StatusType.INACTIVE));
+      iam.updateAccessKey(request ->
+          request.userName("u").accessKeyId(key.accessKeyId()).status(StatusType.INACTIVE));
       assertThatThrownBy(() -> put(client, "denied")).isInstanceOf(S3Exception.class);
       assertThat(stored()).isEqualTo("once more");
     }

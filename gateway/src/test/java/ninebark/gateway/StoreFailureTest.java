@@ -190,18 +190,17 @@ class StoreFailureTest {
     var attempts = new ArrayList<Callable<Integer>>();
     for (int i = 0; i < writers; i++) {
       int number = i;
-      attempts.add(
-          () -> {
-            go.await();
-            try {
-              s3.putObject(
-                  request -> request.bucket("trouble").key("race").ifNoneMatch("*"),
-                  RequestBody.fromString("writer " + number));
-              return 200;
-            } catch (S3Exception failed) {
-              return failed.statusCode();
-            }
-          });
+      attempts.add(() -> {
+        go.await();
+        try {
+          s3.putObject(
+              request -> request.bucket("trouble").key("race").ifNoneMatch("*"),
+              RequestBody.fromString("writer " + number));
+          return 200;
+        } catch (S3Exception failed) {
+          return failed.statusCode();
+        }
+      });
     }
     try (var pool = Executors.newFixedThreadPool(64)) {
       var results = attempts.stream().map(pool::submit).toList();

@@ -41,18 +41,17 @@ class WireTest {
 
   /** Starts a store that waits for its clients for less than a second. */
   private static TestStore startImpatient() {
-    return TestStore.start(
-        config ->
-            Changed.with(
-                config,
-                "http",
-                new HttpConfig(
-                    config.http().maxConnections(),
-                    Duration.ofSeconds(20),
-                    Duration.ofMillis(700),
-                    List.of(),
-                    new HttpConfig.Internal(
-                        Duration.ofMillis(700), Duration.ofMinutes(1), Duration.ofSeconds(2)))));
+    return TestStore.start(config ->
+        Changed.with(
+            config,
+            "http",
+            new HttpConfig(
+                config.http().maxConnections(),
+                Duration.ofSeconds(20),
+                Duration.ofMillis(700),
+                List.of(),
+                new HttpConfig.Internal(
+                    Duration.ofMillis(700), Duration.ofMinutes(1), Duration.ofSeconds(2)))));
   }
 
   @AfterAll

@@ -79,9 +79,8 @@ public record Change(
       public static Optional<Detail> of(List<Header> stored) {
         var headers =
             stored.stream()
-                .filter(
-                    each ->
-                        each.name().equals("content-type") || each.name().startsWith("x-amz-meta-"))
+                .filter(each ->
+                    each.name().equals("content-type") || each.name().startsWith("x-amz-meta-"))
                 .toList();
         return headers.isEmpty() ? Optional.empty() : Optional.of(new Described(headers));
       }

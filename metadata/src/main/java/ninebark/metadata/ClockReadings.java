@@ -44,12 +44,11 @@ public record ClockReadings(Map<String, Long> millis, int voterCount) {
   /** Returns how far each wrong clock is ahead of a time; negative if it is behind. */
   public SortedMap<String, Duration> errors(long agreedMillis) {
     var errors = new TreeMap<String, Duration>();
-    millis.forEach(
-        (name, reading) -> {
-          if (Math.abs(reading - agreedMillis) > StoreTime.TOLERANCE_MILLIS) {
-            errors.put(name, Duration.ofMillis(reading - agreedMillis));
-          }
-        });
+    millis.forEach((name, reading) -> {
+      if (Math.abs(reading - agreedMillis) > StoreTime.TOLERANCE_MILLIS) {
+        errors.put(name, Duration.ofMillis(reading - agreedMillis));
+      }
+    });
     return errors;
   }
 }

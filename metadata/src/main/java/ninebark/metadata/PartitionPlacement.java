@@ -96,10 +96,9 @@ public final class PartitionPlacement {
         .map(each -> each.replica.id())
         .filter(id -> replicas.stream().anyMatch(each -> each.id().equals(id)))
         .findFirst()
-        .map(
-            id ->
-                "server %s has no memory for one more partition; raise -Xmx and -XX:MaxDirectMemorySize in NINEBARK_JAVA_OPTS, or merge partitions"
-                    .formatted(id));
+        .map(id ->
+            "server %s has no memory for one more partition; raise -Xmx and -XX:MaxDirectMemorySize in NINEBARK_JAVA_OPTS, or merge partitions"
+                .formatted(id));
   }
 
   /** Returns the replicas with one more, one less, and one other. */

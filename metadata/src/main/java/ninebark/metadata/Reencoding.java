@@ -38,11 +38,10 @@ public record Reencoding(
    */
   public static Optional<Reencoding> current(List<Reencoding> runs) {
     return runs.stream()
-        .filter(
-            run ->
-                run.storageClass.equals(ALL)
-                    || run.storageClass.equals(QUEUED)
-                    || run.stage == Stage.RUNNING)
+        .filter(run ->
+            run.storageClass.equals(ALL)
+                || run.storageClass.equals(QUEUED)
+                || run.stage == Stage.RUNNING)
         .max(
             Comparator.<Reencoding, Boolean>comparing(run -> run.counts.failed > 0)
                 .thenComparing(run -> run.stage == Stage.RUNNING)

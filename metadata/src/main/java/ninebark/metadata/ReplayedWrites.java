@@ -27,11 +27,9 @@ public record ReplayedWrites(List<Period> periods) {
   public static ReplayedWrites read(Index index) throws IOException {
     return new ReplayedWrites(
         index.query(new Query.ListReports(ROWS)).stream()
-            .map(
-                row ->
-                    new Period(
-                        Instant.parse(row.name().substring(ROWS.length())),
-                        Instant.parse(row.text())))
+            .map(row ->
+                new Period(
+                    Instant.parse(row.name().substring(ROWS.length())), Instant.parse(row.text())))
             .toList());
   }
 

@@ -69,16 +69,10 @@ class CurrentClusterMapTest {
   private static ClusterMap map(int diskCount) {
     var disks =
         IntStream.range(0, diskCount)
-            .mapToObj(
-                at ->
-                    new DiskLocation(
-                            new DiskId(new UUID(1, at)),
-                            "node-" + at % 300,
-                            "rack",
-                            "az-" + at % 3,
-                            1)
-                        .withDrive(
-                            new Drive("/mnt/d" + at, "/mnt/d" + at, "/dev/sdb1", "WD-" + at)))
+            .mapToObj(at ->
+                new DiskLocation(
+                        new DiskId(new UUID(1, at)), "node-" + at % 300, "rack", "az-" + at % 3, 1)
+                    .withDrive(new Drive("/mnt/d" + at, "/mnt/d" + at, "/dev/sdb1", "WD-" + at)))
             .toList();
     var groups = new ArrayList<PlacementGroup>();
     for (var scheme : List.of(Scheme.rs(7, 5), Scheme.rs(5, 4))) {
@@ -149,10 +143,9 @@ class CurrentClusterMapTest {
   private static void reportGap(CurrentClusterMap map, int group) throws IOException {
     var gaps = Map.of(new GroupId(group), Set.of(ShardSet.of(0)));
     assertThat(
-            map.change(
-                now ->
-                    new Relocation.Result.Planned(
-                        ShardVerification.reportGaps(now, gaps).orElseThrow())))
+            map.change(now ->
+                new Relocation.Result.Planned(
+                    ShardVerification.reportGaps(now, gaps).orElseThrow())))
         .isInstanceOf(Relocation.Result.Planned.class);
   }
 
@@ -211,15 +204,14 @@ class CurrentClusterMapTest {
     var other = Thread.ofPlatform().unstarted(overtaking);
     var planned = new ArrayList<Long>();
 
-    map.change(
-        now -> {
-          planned.add(now.epoch());
-          if (planned.size() == 1) {
-            other.start();
-            Waiting.await(Duration.ofMinutes(1), () -> other.getState() != Thread.State.RUNNABLE);
-          }
-          return Relocation.setBalancing(now, false);
-        });
+    map.change(now -> {
+      planned.add(now.epoch());
+      if (planned.size() == 1) {
+        other.start();
+        Waiting.await(Duration.ofMinutes(1), () -> other.getState() != Thread.State.RUNNABLE);
+      }
+      return Relocation.setBalancing(now, false);
+    });
 
     overtaking.get();
     assertThat(planned).containsExactly(1L);
@@ -232,15 +224,10 @@ class CurrentClusterMapTest {
     var eager = new CurrentClusterMap(index, writer.get());
     var late = new CurrentClusterMap(index, writer.get());
     var spare = new DiskLocation(new DiskId(new UUID(2, 2)), "node-x", "rack", "az-1", 1);
-    writer.change(
-        now ->
-            new Relocation.Result.Planned(
-                now.next(
-                    append(now.disks(), spare),
-                    now.groups(),
-                    Set.of(spare.disk()),
-                    true,
-                    Set.of())));
+    writer.change(now ->
+        new Relocation.Result.Planned(
+            now.next(
+                append(now.disks(), spare), now.groups(), Set.of(spare.disk()), true, Set.of())));
     for (int change = 0; change < 300; change++) {
       reportGap(writer, change % 24);
       if (change == 280) {

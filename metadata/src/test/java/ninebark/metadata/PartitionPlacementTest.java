@@ -44,12 +44,11 @@ class PartitionPlacementTest {
 
   private static List<Server> withRoom(List<Replica> servers, Set<String> online, long freeBytes) {
     return servers.stream()
-        .map(
-            each ->
-                new Server(
-                    each,
-                    online.contains(each.id()) ? OptionalLong.of(freeBytes) : OptionalLong.empty(),
-                    true))
+        .map(each ->
+            new Server(
+                each,
+                online.contains(each.id()) ? OptionalLong.of(freeBytes) : OptionalLong.empty(),
+                true))
         .toList();
   }
 

@@ -52,26 +52,24 @@ class ReportsTest {
   void an_update_sees_its_own_writes_and_a_failed_one_writes_nothing() throws IOException {
     Reports.update(index, reports -> reports.put("counter", "7"));
     assertThatIOException()
-        .isThrownBy(
-            () ->
-                Reports.update(
-                    index,
-                    reports -> {
-                      increment(reports);
-                      increment(reports);
-                      reports.deleteAll("counte");
-                      assertThat(reports.list("c")).containsExactly(new Report("count", "2"));
-                      throw new IOException("refused");
-                    }));
+        .isThrownBy(() ->
+            Reports.update(
+                index,
+                reports -> {
+                  increment(reports);
+                  increment(reports);
+                  reports.deleteAll("counte");
+                  assertThat(reports.list("c")).containsExactly(new Report("count", "2"));
+                  throw new IOException("refused");
+                }));
     assertThat(rows(index)).containsExactly("counter=7");
   }
 
   @Test
   void a_command_that_arrives_after_its_sender_gave_up_undoes_nothing() throws IOException {
-    racing.beforeNextCommand(
-        () -> {
-          throw new IOException("timed out");
-        });
+    racing.beforeNextCommand(() -> {
+      throw new IOException("timed out");
+    });
     assertThatIOException().isThrownBy(() -> Reports.update(racing, ReportsTest::increment));
     Reports.update(index, ReportsTest::increment);
     Reports.update(index, ReportsTest::increment);
@@ -85,14 +83,13 @@ class ReportsTest {
   @Test
   void an_update_that_always_loses_ends_with_an_error() {
     assertThatIOException()
-        .isThrownBy(
-            () ->
-                Reports.update(
-                    index,
-                    reports -> {
-                      increment(reports);
-                      Reports.update(index, ReportsTest::increment);
-                    }))
+        .isThrownBy(() ->
+            Reports.update(
+                index,
+                reports -> {
+                  increment(reports);
+                  Reports.update(index, ReportsTest::increment);
+                }))
         .withMessageContaining("[count]");
   }
 

@@ -171,14 +171,12 @@ public final class MemoryCluster {
     List<Integer> right = new ArrayList<>();
     stripe
         .shards()
-        .forEach(
-            (shard, bytes) -> {
-              var content =
-                  assignedDisk(stripe.key().shard(shard)).content(stripe.key().shard(shard));
-              if (content.isPresent() && Arrays.equals(content.get(), bytes)) {
-                right.add(shard);
-              }
-            });
+        .forEach((shard, bytes) -> {
+          var content = assignedDisk(stripe.key().shard(shard)).content(stripe.key().shard(shard));
+          if (content.isPresent() && Arrays.equals(content.get(), bytes)) {
+            right.add(shard);
+          }
+        });
     return right;
   }
 

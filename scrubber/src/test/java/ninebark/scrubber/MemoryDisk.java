@@ -164,12 +164,11 @@ public final class MemoryDisk implements ShardDisk {
   public Optional<CachedShard> cached(ShardKey key) {
     return Optional.ofNullable(records.get(key))
         .filter(_ -> hasPageCache && key.hashCode() % 2 == 0)
-        .map(
-            record ->
-                (offset, into) -> {
-                  into.copyFrom(MemorySegment.ofArray(record.now).asSlice(offset, into.byteSize()));
-                  return true;
-                });
+        .map(record ->
+            (offset, into) -> {
+              into.copyFrom(MemorySegment.ofArray(record.now).asSlice(offset, into.byteSize()));
+              return true;
+            });
   }
 
   @Override

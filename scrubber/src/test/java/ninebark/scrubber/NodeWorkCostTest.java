@@ -261,11 +261,10 @@ class NodeWorkCostTest {
     var map = new CurrentClusterMap(index, cluster.map);
     var _ = map.change(before -> FailedDisks.markFailed(before, failed));
     var _ =
-        map.change(
-            before ->
-                new Relocation.Result.Planned(
-                    FailedDisks.replaceFailed(before, id -> cluster.disks.get(id).status())
-                        .orElseThrow()));
+        map.change(before ->
+            new Relocation.Result.Planned(
+                FailedDisks.replaceFailed(before, id -> cluster.disks.get(id).status())
+                    .orElseThrow()));
     cluster.map = map.get();
 
     Map<DiskId, Double> seconds = new ConcurrentHashMap<>();

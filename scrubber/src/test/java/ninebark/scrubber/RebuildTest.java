@@ -111,10 +111,9 @@ class RebuildTest {
   }
 
   private void fillHardDisks(int shardBytes, Layout layout) {
-    nodes.cluster.disks.forEach(
-        (id, disk) ->
-            hardDisks.put(
-                id, new CountingHardDisk(disk, shardBytes, layout == Layout.SPLIT ? 0.75 : 0)));
+    nodes.cluster.disks.forEach((id, disk) ->
+        hardDisks.put(
+            id, new CountingHardDisk(disk, shardBytes, layout == Layout.SPLIT ? 0.75 : 0)));
     nodes.disks = hardDisks;
     // All shards are zero, so this is a right result that takes no time.
     InvocationHandler zeros =
@@ -290,15 +289,14 @@ class RebuildTest {
     lose(1, _ -> true);
     var fullStripes = new ConcurrentLinkedQueue<Long>();
     rebuild(
-        observed(
-            task -> {
-              if (task instanceof DiskTask.Rebuild(var shards)) {
-                shards.stream()
-                    .map(lost -> lost.key().stripe().createdMillis())
-                    .filter(created -> created % 5 == 4)
-                    .forEach(fullStripes::add);
-              }
-            }));
+        observed(task -> {
+          if (task instanceof DiskTask.Rebuild(var shards)) {
+            shards.stream()
+                .map(lost -> lost.key().stripe().createdMillis())
+                .filter(created -> created % 5 == 4)
+                .forEach(fullStripes::add);
+          }
+        }));
     assertThat(fullStripes.element()).isGreaterThanOrEqualTo(1050);
     assertThat(nodes.cluster.stripes.values()).allMatch(nodes.cluster::isComplete);
   }
@@ -308,12 +306,11 @@ class RebuildTest {
     fillSmallCluster();
     lose(0, _ -> true);
     rebuild(
-        observed(
-            task -> {
-              if (task instanceof DiskTask.Rebuild) {
-                throw new IOException("unknown request");
-              }
-            }));
+        observed(task -> {
+          if (task instanceof DiskTask.Rebuild) {
+            throw new IOException("unknown request");
+          }
+        }));
     assertThat(nodes.cluster.stripes.values()).allMatch(nodes.cluster::isComplete);
   }
 

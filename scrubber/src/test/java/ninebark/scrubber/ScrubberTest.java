@@ -66,44 +66,42 @@ class ScrubberTest {
       @TempDir Path parent) throws IOException {
     var hex = Files.readString(Path.of("src/test/resources/golden/journal.hex"));
     var folder = parent.resolve("scrub");
-    FailingCalls.sweep(
-        calls -> {
-          var journal = Files.createDirectories(folder).resolve("journal");
-          Files.write(journal, HexFormat.of().parseHex(hex.replaceAll("\\s", "")));
-          var index = newIndex();
+    FailingCalls.sweep(calls -> {
+      var journal = Files.createDirectories(folder).resolve("journal");
+      Files.write(journal, HexFormat.of().parseHex(hex.replaceAll("\\s", "")));
+      var index = newIndex();
 
-          try {
-            open(calls.of(Index.class, index), false, Optional.of(folder)).close();
-          } catch (IOException _) {
-            // The process starts again.
-          }
-          try (var restarted = open(index, false, Optional.of(folder))) {
-            assertThat(restarted.statistics().rebuilds()).containsKey(DeviceClass.HDD);
-          }
+      try {
+        open(calls.of(Index.class, index), false, Optional.of(folder)).close();
+      } catch (IOException _) {
+        // The process starts again.
+      }
+      try (var restarted = open(index, false, Optional.of(folder))) {
+        assertThat(restarted.statistics().rebuilds()).containsKey(DeviceClass.HDD);
+      }
 
-          assertThat(folder).doesNotExist();
-          assertThat(new PendingDamage(index, List::of).of(new GroupId(0)).listed()).hasSize(2);
-          assertThat(index.query(new Query.ListReports(Report.SCRUB + "progress/"))).hasSize(1);
-        });
+      assertThat(folder).doesNotExist();
+      assertThat(new PendingDamage(index, List::of).of(new GroupId(0)).listed()).hasSize(2);
+      assertThat(index.query(new Query.ListReports(Report.SCRUB + "progress/"))).hasSize(1);
+    });
   }
 
   @Test
   void a_pause_that_is_reported_as_done_has_reached_the_leader() {
     for (boolean leads : List.of(false, true)) {
-      FailingCalls.sweep(
-          calls -> {
-            var index = newIndex();
-            try (var asked = open(calls.of(Index.class, index), leads, Optional.empty())) {
-              var until = asked.scrub().pause();
+      FailingCalls.sweep(calls -> {
+        var index = newIndex();
+        try (var asked = open(calls.of(Index.class, index), leads, Optional.empty())) {
+          var until = asked.scrub().pause();
 
-              assertThat(asked.scrub().pausedUntil()).contains(until);
-              try (var other = open(index, !leads, Optional.empty())) {
-                assertThat((leads ? asked : other).scrub().pausedUntil()).contains(until);
-              }
-            } catch (IOException reported) {
-              assertThat(reported).hasMessageContaining("a test has failed");
-            }
-          });
+          assertThat(asked.scrub().pausedUntil()).contains(until);
+          try (var other = open(index, !leads, Optional.empty())) {
+            assertThat((leads ? asked : other).scrub().pausedUntil()).contains(until);
+          }
+        } catch (IOException reported) {
+          assertThat(reported).hasMessageContaining("a test has failed");
+        }
+      });
     }
   }
 

@@ -167,9 +167,8 @@ public record DiskStatus(
 
   /** Returns the reason why the disk is suspect or offline, for operators. */
   public Optional<String> faultDescription() {
-    return fault.map(
-        reason ->
-            reason.description() + (isRebuilding() ? " (" + rebuiltPercent + " % done)" : ""));
+    return fault.map(reason ->
+        reason.description() + (isRebuilding() ? " (" + rebuiltPercent + " % done)" : ""));
   }
 
   public static DiskStatus rebuilding(int percent) {

@@ -169,18 +169,17 @@ public final class FailureDomains {
                 .orElseGet(folder.disk()::toString);
     var found = new ArrayList<PhysicalDrive>();
     grouped(own, driveName)
-        .forEach(
-            (name, same) ->
-                found.add(
-                    new PhysicalDrive(
-                        isSingleServer ? name : name + " of " + machine,
-                        machine,
-                        isSingleServer ? "" : same.getFirst().az(),
-                        same.stream()
-                            .map(one -> hardware.get(one.disk()))
-                            .reduce(Hardware::and)
-                            .orElseThrow(),
-                        same)));
+        .forEach((name, same) ->
+            found.add(
+                new PhysicalDrive(
+                    isSingleServer ? name : name + " of " + machine,
+                    machine,
+                    isSingleServer ? "" : same.getFirst().az(),
+                    same.stream()
+                        .map(one -> hardware.get(one.disk()))
+                        .reduce(Hardware::and)
+                        .orElseThrow(),
+                    same)));
     return List.copyOf(found);
   }
 
@@ -227,12 +226,11 @@ public final class FailureDomains {
   public Optional<PhysicalDrive> driveBelow(Drive folder) {
     var names = Hardware.of(folder).names();
     return drives.stream()
-        .filter(
-            drive ->
-                !Collections.disjoint(drive.hardware.names(), names)
-                    || (folder.device().startsWith("/dev/")
-                        && drive.folders.stream()
-                            .anyMatch(own -> own.drive().device().equals(folder.device()))))
+        .filter(drive ->
+            !Collections.disjoint(drive.hardware.names(), names)
+                || (folder.device().startsWith("/dev/")
+                    && drive.folders.stream()
+                        .anyMatch(own -> own.drive().device().equals(folder.device()))))
         .min(Comparator.comparing(PhysicalDrive::name));
   }
 

@@ -67,11 +67,10 @@ public final class FairSemaphore {
   /** Waits in spite of interrupts; the thread is marked as interrupted afterwards. */
   public void acquireUninterruptibly(long permits) {
     var _ =
-        Uninterruptibly.await(
-            () -> {
-              acquire(permits);
-              return permits;
-            });
+        Uninterruptibly.await(() -> {
+          acquire(permits);
+          return permits;
+        });
   }
 
   /** Takes permits if they are free and no request waits. */

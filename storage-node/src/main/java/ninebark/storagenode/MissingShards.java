@@ -126,18 +126,16 @@ public record MissingShards(
     var openPositions = new HashMap<>(unverified);
     openPositions
         .entrySet()
-        .removeIf(
-            position ->
-                position.getValue() <= verifiedReport && verified.contains(position.getKey()));
+        .removeIf(position ->
+            position.getValue() <= verifiedReport && verified.contains(position.getKey()));
     var openGaps = new HashMap<ShardSet, Long>();
-    gaps.forEach(
-        (shards, report) -> {
-          boolean isCovered = report <= verifiedReport && mayClose.test(shards);
-          var left = isCovered ? shards.minus(verified) : shards;
-          if (!left.isEmpty()) {
-            openGaps.merge(left, report, Math::max);
-          }
-        });
+    gaps.forEach((shards, report) -> {
+      boolean isCovered = report <= verifiedReport && mayClose.test(shards);
+      var left = isCovered ? shards.minus(verified) : shards;
+      if (!left.isEmpty()) {
+        openGaps.merge(left, report, Math::max);
+      }
+    });
     return new MissingShards(lastReport, openPositions, openGaps);
   }
 }

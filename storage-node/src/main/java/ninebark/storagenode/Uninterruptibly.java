@@ -28,10 +28,9 @@ public final class Uninterruptibly {
   }
 
   public static void join(Thread thread) {
-    await(
-        () -> {
-          thread.join();
-          return thread;
-        });
+    await(() -> {
+      thread.join();
+      return thread;
+    });
   }
 }

@@ -17,19 +17,17 @@ class FairSemaphoreTest {
   private Thread request(String client, long wanted) throws InterruptedException {
     var thread =
         Thread.ofVirtual()
-            .start(
-                () ->
-                    ScopedValue.where(ClientId.CURRENT, new ClientId(client, ""))
-                        .run(
-                            () -> {
-                              try {
-                                permits.acquire(wanted);
-                                served.add(client);
-                                permits.release(wanted);
-                              } catch (InterruptedException givenUp) {
-                                served.add(client + " gave up");
-                              }
-                            }));
+            .start(() ->
+                ScopedValue.where(ClientId.CURRENT, new ClientId(client, ""))
+                    .run(() -> {
+                      try {
+                        permits.acquire(wanted);
+                        served.add(client);
+                        permits.release(wanted);
+                      } catch (InterruptedException givenUp) {
+                        served.add(client + " gave up");
+                      }
+                    }));
     Waiting.await(() -> thread.getState() == Thread.State.WAITING);
     return thread;
   }

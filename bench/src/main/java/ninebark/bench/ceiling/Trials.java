@@ -59,17 +59,16 @@ record Trials(int count, Duration each) {
           for (int i = 0; i < count; i++) {
             var operation = perThread.apply(i);
             running.add(
-                threads.start(
-                    () -> {
-                      try {
-                        while (System.nanoTime() - until < 0) {
-                          operation.run();
-                          done.increment();
-                        }
-                      } catch (IOException failed) {
-                        failure.set(failed);
-                      }
-                    }));
+                threads.start(() -> {
+                  try {
+                    while (System.nanoTime() - until < 0) {
+                      operation.run();
+                      done.increment();
+                    }
+                  } catch (IOException failed) {
+                    failure.set(failed);
+                  }
+                }));
           }
           for (var thread : running) {
             thread.join();

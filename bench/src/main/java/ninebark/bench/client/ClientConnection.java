@@ -127,10 +127,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
   private void closeChannel() {
     unsent = Optional.empty();
-    channel.ifPresent(
-        open -> {
-          var _ = open.close();
-        });
+    channel.ifPresent(open -> {
+      var _ = open.close();
+    });
     channel = Optional.empty();
   }
 

@@ -109,12 +109,11 @@ public final class Transport implements AutoCloseable {
     var _ =
         bootstrap
             .connect(endpoint.address(), endpoint.port())
-            .addListener(
-                connected -> {
-                  if (!connected.isSuccess()) {
-                    failed.accept(connected.cause());
-                  }
-                });
+            .addListener(connected -> {
+              if (!connected.isSuccess()) {
+                failed.accept(connected.cause());
+              }
+            });
   }
 
   private static HttpResponseDecoder decoder(ClientConnection connection) {

@@ -405,10 +405,9 @@ public final class BenchCodec implements Callable<Integer> {
       if (operation == TimedOperation.REPAIR && !plan.check().losses().isEmpty()) {
         plan.check()
             .losses()
-            .forEach(
-                it ->
-                    operations.put(
-                        LossFigures.operation(it.toString()), TimedOperation.explanation(it)));
+            .forEach(it ->
+                operations.put(
+                    LossFigures.operation(it.toString()), TimedOperation.explanation(it)));
       } else {
         operations.put(operation.toString(), operation.explanation());
       }

@@ -151,16 +151,10 @@ final class CodecRun {
     try {
       var checks =
           rows.stream()
-              .map(
-                  row ->
-                      pool.submit(
-                          () ->
-                              CheckFork.run(
-                                  forks,
-                                  row.coder.source(),
-                                  row.shape,
-                                  plan,
-                                  it -> row.position = it)))
+              .map(row ->
+                  pool.submit(() ->
+                      CheckFork.run(
+                          forks, row.coder.source(), row.shape, plan, it -> row.position = it)))
               .toList();
       for (int i = 0; i < rows.size(); i++) {
         Optional<Outcome> outcome;

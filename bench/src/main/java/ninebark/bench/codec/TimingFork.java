@@ -86,11 +86,10 @@ record TimingFork(CoderSource source, Shape shape, List<Case> cases, int threads
         var speeds = speeds(result);
         var lines = Files.readAllLines(forks.folder().resolve(CodecBenchmark.CALL_TIMES));
         return IntStream.range(0, cases.size())
-            .mapToObj(
-                i ->
-                    new Timing(
-                        Arrays.stream(speeds[i]).boxed().toList(),
-                        Arrays.stream(lines.get(i).split(" ", -1)).map(Long::valueOf).toList()))
+            .mapToObj(i ->
+                new Timing(
+                    Arrays.stream(speeds[i]).boxed().toList(),
+                    Arrays.stream(lines.get(i).split(" ", -1)).map(Long::valueOf).toList()))
             .toList();
       } catch (RunnerException failed) {
         throw new CoderException(watchdog.explain(reason(failed)), failed, watchdog.hasKilled());

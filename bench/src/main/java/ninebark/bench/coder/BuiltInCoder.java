@@ -31,11 +31,10 @@ public enum BuiltInCoder {
     return Arrays.stream(values())
         .filter(coder -> coder.label.equals(label))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "coder: found '%s', expected one of %s"
-                        .formatted(label, Arrays.toString(values()))));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "coder: found '%s', expected one of %s"
+                    .formatted(label, Arrays.toString(values()))));
   }
 
   public String description() {

@@ -221,12 +221,11 @@ final class LibraryCoder implements WideCoder {
       throw new CoderException(function + " returned " + count + ", expected 0 to " + MAX_READS);
     }
     return IntStream.range(0, count)
-        .mapToObj(
-            i ->
-                new Read(
-                    Math.clamp(ranges.getAtIndex(JAVA_LONG, 3L * i), -1, Integer.MAX_VALUE),
-                    ranges.getAtIndex(JAVA_LONG, 3L * i + 1),
-                    ranges.getAtIndex(JAVA_LONG, 3L * i + 2)))
+        .mapToObj(i ->
+            new Read(
+                Math.clamp(ranges.getAtIndex(JAVA_LONG, 3L * i), -1, Integer.MAX_VALUE),
+                ranges.getAtIndex(JAVA_LONG, 3L * i + 1),
+                ranges.getAtIndex(JAVA_LONG, 3L * i + 2)))
         .toList();
   }
 }

@@ -54,10 +54,8 @@ final class LrcCoder implements Coder {
           kernel.prepare(Matrix.of(rows.length, 1, (i, _) -> generator.at(rows[i], shard)));
     }
     decoders =
-        new DecodeCache<>(
-            (present, wanted) ->
-                new Solution(
-                    kernel, generator, present.stream().toArray(), wanted.stream().toArray()));
+        new DecodeCache<>((present, wanted) ->
+            new Solution(kernel, generator, present.stream().toArray(), wanted.stream().toArray()));
   }
 
   static boolean supports(Shape shape) {
@@ -107,15 +105,14 @@ final class LrcCoder implements Coder {
         sums, j -> covered.stream().map(i -> cauchy.at(k + 1 + i, j)).reduce(0, (a, b) -> a ^ b));
     return IntStream.range(1, 256)
         .filter(factor -> Arrays.stream(sums).allMatch(it -> GaloisField.multiply(factor, it) != 1))
-        .mapToObj(
-            factor ->
-                Matrix.of(
-                    shape.m(),
-                    k,
-                    (i, j) ->
-                        GaloisField.divide(
-                            GaloisField.multiply(factor, cauchy.at(k + 1 + i, j)),
-                            1 ^ GaloisField.multiply(factor, sums[j]))))
+        .mapToObj(factor ->
+            Matrix.of(
+                shape.m(),
+                k,
+                (i, j) ->
+                    GaloisField.divide(
+                        GaloisField.multiply(factor, cauchy.at(k + 1 + i, j)),
+                        1 ^ GaloisField.multiply(factor, sums[j]))))
         .findFirst();
   }
 

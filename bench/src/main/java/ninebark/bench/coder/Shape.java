@@ -143,11 +143,10 @@ public record Shape(int k, int l, int m, List<Positions> groups) {
         Arrays.stream(Family.values())
             .filter(it -> lrc.group(1).matches(it.spellings))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "found '%s', expected a layout of LRC: lrc, azure, azure+1, uniform or azlrc"
-                            .formatted(text)));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "found '%s', expected a layout of LRC: lrc, azure, azure+1, uniform or azlrc"
+                        .formatted(text)));
     return new Shape(
         k,
         l,

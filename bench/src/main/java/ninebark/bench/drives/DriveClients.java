@@ -39,22 +39,19 @@ final class DriveClients implements AutoCloseable {
   /** Numbered objects of one size. Their keys are in no order, like hashes. */
   record ObjectSet(String storageClass, long objectBytes, int count) {
     List<Request> puts() {
-      return each(
-          i ->
-              request("PUT", i)
-                  .header("x-amz-storage-class", storageClass)
-                  .body(new Body.Patterned(i % ContentPattern.VARIANT_COUNT, 0, objectBytes)));
+      return each(i ->
+          request("PUT", i)
+              .header("x-amz-storage-class", storageClass)
+              .body(new Body.Patterned(i % ContentPattern.VARIANT_COUNT, 0, objectBytes)));
     }
 
     /** Returns the downloads in random order. */
     List<Request> gets() {
       return shuffled(
-          each(
-              i ->
-                  request("GET", i)
-                      .reading(
-                          new BodyHandling.Verify(
-                              i % ContentPattern.VARIANT_COUNT, 0, objectBytes))));
+          each(i ->
+              request("GET", i)
+                  .reading(
+                      new BodyHandling.Verify(i % ContentPattern.VARIANT_COUNT, 0, objectBytes))));
     }
 
     /** Returns the deletions in random order. */

@@ -215,16 +215,15 @@ public final class Turnover {
     var table =
         new StringBuilder(
             "| seconds of all drives | measured | planned | ratio |\n|---|---|---|---|\n");
-    measured.forEach(
-        (figure, value) ->
-            table.append(
-                String.format(
-                    Locale.ROOT,
-                    "| %s | %.1f | %.1f | %.2f |\n",
-                    figure.title,
-                    value,
-                    forecast.figures.get(figure),
-                    ratio(figure))));
+    measured.forEach((figure, value) ->
+        table.append(
+            String.format(
+                Locale.ROOT,
+                "| %s | %.1f | %.1f | %.2f |\n",
+                figure.title,
+                value,
+                forecast.figures.get(figure),
+                ratio(figure))));
     return table.toString();
   }
 }

@@ -141,10 +141,8 @@ final class LoadBucket {
     return (versions ? VERSION : KEY)
         .matcher(page.text())
         .results()
-        .map(
-            found ->
-                new ObjectIdentifier(
-                    S3Xml.unescape(found.group(1)), versions ? found.group(2) : ""))
+        .map(found ->
+            new ObjectIdentifier(S3Xml.unescape(found.group(1)), versions ? found.group(2) : ""))
         .toList();
   }
 

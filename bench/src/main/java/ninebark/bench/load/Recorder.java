@@ -132,16 +132,14 @@ final class Recorder {
     var total = new Tally();
     total.nanos.add(missed);
     var operations = new ArrayList<BenchResult.Measured>();
-    tallies.forEach(
-        (operation, tally) -> {
-          total.add(tally);
-          operations.add(measured(operation.name(), tally, seconds));
-        });
+    tallies.forEach((operation, tally) -> {
+      total.add(tally);
+      operations.add(measured(operation.name(), tally, seconds));
+    });
     var errors = new ArrayList<BenchResult.ErrorCount>();
     new TreeMap<>(failures)
-        .forEach(
-            (code, failure) ->
-                errors.add(new BenchResult.ErrorCount(code, failure.count, failure.message)));
+        .forEach((code, failure) ->
+            errors.add(new BenchResult.ErrorCount(code, failure.count, failure.message)));
     return new BenchResult.Run(
         startedAt,
         seconds,

@@ -70,10 +70,9 @@ public enum Workload {
       return Arrays.stream(values())
           .filter(workload -> workload.toString().equals(text))
           .findFirst()
-          .orElseThrow(
-              () ->
-                  new TypeConversionException(
-                      "'" + text + "' is not a workload, expected one of " + List.of(values())));
+          .orElseThrow(() ->
+              new TypeConversionException(
+                  "'" + text + "' is not a workload, expected one of " + List.of(values())));
     }
   }
 
@@ -89,15 +88,14 @@ public enum Workload {
 
   private static Script list(WorkloadState plan, int worker, SplittableRandom random) {
     double last = Math.max(0, 1 - 1.05 * plan.maxKeys() / (double) Math.max(1, plan.keys()));
-    return Script.endless(
-        () -> {
-          var after = plan.objects().keyAfter(random.nextDouble() * last);
-          return plan.steps()
-              .list(
-                  "start-after=" + LoadObjects.encode(after, false),
-                  plan.maxKeys(),
-                  (count, token) -> {});
-        });
+    return Script.endless(() -> {
+      var after = plan.objects().keyAfter(random.nextDouble() * last);
+      return plan.steps()
+          .list(
+              "start-after=" + LoadObjects.encode(after, false),
+              plan.maxKeys(),
+              (count, token) -> {});
+    });
   }
 
   private static Optional<LoadStep> delete(WorkloadState plan) {

@@ -208,9 +208,8 @@ final class CodecCharts {
       point.apply(each).ifPresent(families.computeIfAbsent(family, _ -> new ArrayList<>())::add);
     }
     var series = new ArrayList<Series>();
-    families.forEach(
-        (name, points) ->
-            series.add(new Series(name, Kind.LINE, series.size(), sorted(points.stream()))));
+    families.forEach((name, points) ->
+        series.add(new Series(name, Kind.LINE, series.size(), sorted(points.stream()))));
     return series;
   }
 
@@ -241,27 +240,26 @@ final class CodecCharts {
                     LinkedHashMap::new,
                     Collectors.toList()));
     var charts = new ArrayList<Chart>();
-    groups.forEach(
-        (conditions, settings) -> {
-          var copy =
-              new Series(
-                  "memory copy",
-                  Kind.REFERENCE,
-                  0,
-                  bySize(settings, report::memoryCopyAt, "memory copy"));
-          var all = new ArrayList<>(List.of(copy));
-          report.correctRows().forEach(row -> all.add(bySize(settings, row)));
-          var sizes = settings.stream().mapToDouble(Setting::shardBytes);
-          var x = Axis.around("shard size", true, sizes, it -> new ByteSize((long) it).toString());
-          for (var scheme : report.schemes()) {
-            var series = new ArrayList<Series>();
-            report.rowsOf(scheme).forEach(row -> series.add(bySize(settings, row)));
-            if (points(series).findAny().isPresent()) {
-              series.add(copy);
-              charts.add(new Chart(scheme.name(), conditions, x, speedAxis(all), series));
-            }
-          }
-        });
+    groups.forEach((conditions, settings) -> {
+      var copy =
+          new Series(
+              "memory copy",
+              Kind.REFERENCE,
+              0,
+              bySize(settings, report::memoryCopyAt, "memory copy"));
+      var all = new ArrayList<>(List.of(copy));
+      report.correctRows().forEach(row -> all.add(bySize(settings, row)));
+      var sizes = settings.stream().mapToDouble(Setting::shardBytes);
+      var x = Axis.around("shard size", true, sizes, it -> new ByteSize((long) it).toString());
+      for (var scheme : report.schemes()) {
+        var series = new ArrayList<Series>();
+        report.rowsOf(scheme).forEach(row -> series.add(bySize(settings, row)));
+        if (points(series).findAny().isPresent()) {
+          series.add(copy);
+          charts.add(new Chart(scheme.name(), conditions, x, speedAxis(all), series));
+        }
+      }
+    });
     return charts;
   }
 

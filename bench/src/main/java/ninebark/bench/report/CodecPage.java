@@ -137,13 +137,12 @@ final class CodecPage {
     report.reservations().forEach(it -> add("<p class=\"reservation\">%s</p>", plusMinus(it)));
     note(
         usual
-                .map(
-                    it ->
-                        "The highest mean speed with shards of "
-                            + it.size()
-                            + ", "
-                            + it.conditions()
-                            + ". Coders whose intervals overlap with it are not ranked. ")
+                .map(it ->
+                    "The highest mean speed with shards of "
+                        + it.size()
+                        + ", "
+                        + it.conditions()
+                        + ". Coders whose intervals overlap with it are not ranked. ")
                 .orElse("")
             + (report.isTimed() ? report.intervals() : "")
             + " Blue: more is better. Orange: less is better. "
@@ -175,9 +174,8 @@ final class CodecPage {
     return rows.stream()
         .findFirst()
         .flatMap(row -> row.speed(setting))
-        .map(
-            it ->
-                new Bar(it.bytesPerSecond(), it.gigabytes(), plusMinus(it.error()) + " " + coders));
+        .map(it ->
+            new Bar(it.bytesPerSecond(), it.gigabytes(), plusMinus(it.error()) + " " + coders));
   }
 
   private static Optional<Bar> nines(Code code) {

@@ -288,11 +288,10 @@ public final class CodecTable {
           lines.add(cells(scheme, row, ""));
         }
         row.speeds().forEach(speed -> losses.remove(speed.setting().operation()));
-        losses.forEach(
-            (operation, loss) -> {
-              lines.add(cells(scheme, row, operation));
-              addLoss(lines.getLast(), loss);
-            });
+        losses.forEach((operation, loss) -> {
+          lines.add(cells(scheme, row, operation));
+          addLoss(lines.getLast(), loss);
+        });
       }
     }
     for (var speed : report.memoryCopy()) {
@@ -357,14 +356,12 @@ public final class CodecTable {
             loss.knownTraffic(),
             "loss_cross_az",
             loss.knownCrossAzTraffic())
-        .forEach(
-            (column, figure) ->
-                figure.ifPresent(
-                    it -> {
-                      line.put(column, String.valueOf(it.value()));
-                      line.put(column + "_least", String.valueOf(it.least()));
-                      line.put(column + "_most", String.valueOf(it.most()));
-                    }));
+        .forEach((column, figure) ->
+            figure.ifPresent(it -> {
+              line.put(column, String.valueOf(it.value()));
+              line.put(column + "_least", String.valueOf(it.least()));
+              line.put(column + "_most", String.valueOf(it.most()));
+            }));
   }
 
   static String origin(CodecReport report, String separator) {

@@ -70,11 +70,8 @@ final class Latex {
     var lines =
         table.rows().stream()
             .skip(1)
-            .map(
-                row ->
-                    row.stream()
-                        .map(Latex::escaped)
-                        .collect(Collectors.joining(" & ", "", " \\\\\n")))
+            .map(row ->
+                row.stream().map(Latex::escaped).collect(Collectors.joining(" & ", "", " \\\\\n")))
             .toList();
     boolean isNoisy = lines.stream().anyMatch(line -> line.contains("\\%*"));
     return """

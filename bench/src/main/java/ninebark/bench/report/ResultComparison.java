@@ -130,12 +130,11 @@ public final class ResultComparison {
   /** Returns the samples of each run. Seconds without completed requests have no latency. */
   private static List<double[]> series(List<Measured> runs, Metric metric) {
     return runs.stream()
-        .map(
-            run ->
-                run.series().stream()
-                    .filter(second -> metric == Metric.THROUGHPUT || second.count() > 0)
-                    .mapToDouble(metric.of())
-                    .toArray())
+        .map(run ->
+            run.series().stream()
+                .filter(second -> metric == Metric.THROUGHPUT || second.count() > 0)
+                .mapToDouble(metric.of())
+                .toArray())
         .filter(samples -> samples.length > 0)
         .toList();
   }

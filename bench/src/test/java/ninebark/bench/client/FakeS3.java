@@ -273,15 +273,13 @@ public final class FakeS3 implements AutoCloseable {
     var prefix = query.getOrDefault("prefix", "");
     var xml = new StringBuilder("<ListBucketResult>");
     if (query.containsKey("versions")) {
-      versions.forEach(
-          (key, all) ->
-              all.forEach(
-                  version ->
-                      xml.append("<Version><Key>")
-                          .append(key)
-                          .append("</Key><VersionId>")
-                          .append(version.id())
-                          .append("</VersionId></Version>")));
+      versions.forEach((key, all) ->
+          all.forEach(version ->
+              xml.append("<Version><Key>")
+                  .append(key)
+                  .append("</Key><VersionId>")
+                  .append(version.id())
+                  .append("</VersionId></Version>")));
       return Reply.xml(200, xml.append("</ListBucketResult>").toString());
     }
     if (query.containsKey("uploads")) {

@@ -103,15 +103,14 @@ public class IdentityBenchmark {
     var names = policies.stream().map(IdentityImport.Policy::name).toList();
     var all =
         IntStream.range(0, users)
-            .mapToObj(
-                i ->
-                    new IdentityImport.User(
-                        "user-" + i,
-                        List.of(
-                            new IdentityImport.Key(
-                                "AKIA" + i, "secret-" + i, true, IamResource.KeyLimits.NONE)),
-                        names,
-                        List.of()))
+            .mapToObj(i ->
+                new IdentityImport.User(
+                    "user-" + i,
+                    List.of(
+                        new IdentityImport.Key(
+                            "AKIA" + i, "secret-" + i, true, IamResource.KeyLimits.NONE)),
+                    names,
+                    List.of()))
             .toList();
     var refused = identities.add(new IdentityImport(policies, List.of(), all), false);
     if (!refused.refused().isEmpty() || !(decide() instanceof Authorizer.Decision.Allow)) {

@@ -176,16 +176,15 @@ class BenchS3Test {
 
   @Test
   void a_single_wrong_byte_is_detected() throws IOException {
-    server.trouble(
-        request -> {
-          if (!request.method().equals("GET") || request.path().lastIndexOf('/') == 0) {
-            return Optional.empty();
-          }
-          var key = request.path().substring(request.path().indexOf('/', 1) + 1);
-          var bytes = server.objects().get(key).clone();
-          bytes[bytes.length - 7] ^= 4;
-          return Optional.of(new Reply(200, java.util.Map.of(), bytes));
-        });
+    server.trouble(request -> {
+      if (!request.method().equals("GET") || request.path().lastIndexOf('/') == 0) {
+        return Optional.empty();
+      }
+      var key = request.path().substring(request.path().indexOf('/', 1) + 1);
+      var bytes = server.objects().get(key).clone();
+      bytes[bytes.length - 7] ^= 4;
+      return Optional.of(new Reply(200, java.util.Map.of(), bytes));
+    });
 
     assertThat(
             bench("get", "--size", "300KiB", "--keys", "2", "--count", "3", "--concurrency", "1"))
@@ -196,15 +195,14 @@ class BenchS3Test {
 
   @Test
   void a_short_body_is_detected() {
-    server.trouble(
-        request ->
-            request.method().equals("GET") && request.path().lastIndexOf('/') > 0
-                ? Optional.of(
-                    new Reply(
-                        200,
-                        java.util.Map.of(),
-                        Arrays.copyOf(server.objects().firstEntry().getValue(), 10)))
-                : Optional.empty());
+    server.trouble(request ->
+        request.method().equals("GET") && request.path().lastIndexOf('/') > 0
+            ? Optional.of(
+                new Reply(
+                    200,
+                    java.util.Map.of(),
+                    Arrays.copyOf(server.objects().firstEntry().getValue(), 10)))
+            : Optional.empty());
 
     assertThat(bench("get", "--keys", "1", "--count", "1", "--concurrency", "1")).isEqualTo(4);
   }
@@ -212,13 +210,12 @@ class BenchS3Test {
   @Test
   void errors_are_counted_by_code_with_the_servers_message() throws IOException {
     var puts = new AtomicInteger();
-    server.trouble(
-        request ->
-            request.method().equals("PUT")
-                    && request.body().length > 0
-                    && puts.incrementAndGet() % 2 == 0
-                ? Optional.of(Reply.error(503, "SlowDown", "Please reduce your request rate."))
-                : Optional.empty());
+    server.trouble(request ->
+        request.method().equals("PUT")
+                && request.body().length > 0
+                && puts.incrementAndGet() % 2 == 0
+            ? Optional.of(Reply.error(503, "SlowDown", "Please reduce your request rate."))
+            : Optional.empty());
 
     assertThat(bench("put", "--count", "10", "--concurrency", "1")).isEqualTo(1);
     assertThat(run().errors())
@@ -230,13 +227,10 @@ class BenchS3Test {
   @Test
   void a_closed_connection_is_reopened() throws IOException {
     var puts = new AtomicInteger();
-    server.trouble(
-        request ->
-            request.method().equals("PUT")
-                    && request.body().length > 0
-                    && puts.incrementAndGet() == 3
-                ? Optional.of(new Reply(0, java.util.Map.of(), new byte[0]))
-                : Optional.empty());
+    server.trouble(request ->
+        request.method().equals("PUT") && request.body().length > 0 && puts.incrementAndGet() == 3
+            ? Optional.of(new Reply(0, java.util.Map.of(), new byte[0]))
+            : Optional.empty());
 
     assertThat(bench("put", "--count", "10", "--concurrency", "1")).isEqualTo(1);
     assertThat(run().errors().getFirst().code()).isEqualTo("ConnectionClosed");
@@ -265,11 +259,10 @@ class BenchS3Test {
 
   @Test
   void a_failed_preparation_reports_the_first_error() {
-    server.trouble(
-        request ->
-            request.method().equals("PUT") && request.body().length > 0
-                ? Optional.of(Reply.error(507, "InsufficientStorage", "The disks are full."))
-                : Optional.empty());
+    server.trouble(request ->
+        request.method().equals("PUT") && request.body().length > 0
+            ? Optional.of(Reply.error(507, "InsufficientStorage", "The disks are full."))
+            : Optional.empty());
 
     assertThat(bench("get", "--keys", "2", "--concurrency", "1")).isEqualTo(3);
     assertThat(said.toString(StandardCharsets.UTF_8)).contains("The disks are full.");
@@ -321,13 +314,12 @@ class BenchS3Test {
     // More than a page of them precede the keys of the run, and one looks like such a key.
     var foreign = new ArrayList<>(List.of("p/0123456789abcdef", "p/report.pdf"));
     IntStream.range(0, 1_100).forEach(i -> foreign.add("p/-" + i));
-    server.trouble(
-        request -> {
-          if (request.method().equals("PUT") && request.body().length > 0) {
-            foreign.forEach(key -> server.objects().put(key, new byte[1]));
-          }
-          return Optional.empty();
-        });
+    server.trouble(request -> {
+      if (request.method().equals("PUT") && request.body().length > 0) {
+        foreign.forEach(key -> server.objects().put(key, new byte[1]));
+      }
+      return Optional.empty();
+    });
 
     assertThat(bench("put", "--count", "20", "--prefix", "p/")).isZero();
 
@@ -341,10 +333,9 @@ class BenchS3Test {
     var uploads = upload.formatted("p/film", "foreign") + upload.formatted(own, "own");
     server
         .remembering()
-        .trouble(
-            request ->
-                Optional.of(Reply.xml(200, uploads))
-                    .filter(_ -> request.query().endsWith("&uploads=")));
+        .trouble(request ->
+            Optional.of(Reply.xml(200, uploads))
+                .filter(_ -> request.query().endsWith("&uploads=")));
 
     assertThat(bench("put", "--count", "1", "--prefix", "p/")).isZero();
 
@@ -357,15 +348,14 @@ class BenchS3Test {
   @Test
   void an_open_loop_measures_latency_from_the_scheduled_start() throws IOException {
     var puts = new AtomicInteger();
-    server.trouble(
-        request -> {
-          if (request.method().equals("PUT")
-              && request.body().length > 0
-              && puts.incrementAndGet() == 40) {
-            Pace.pause(Duration.ofMillis(500));
-          }
-          return Optional.empty();
-        });
+    server.trouble(request -> {
+      if (request.method().equals("PUT")
+          && request.body().length > 0
+          && puts.incrementAndGet() == 40) {
+        Pace.pause(Duration.ofMillis(500));
+      }
+      return Optional.empty();
+    });
 
     assertThat(bench("put", "--rate", "200", "--duration", "1s", "--concurrency", "1")).isZero();
 

@@ -398,19 +398,18 @@ class CodecReportTest {
     var plain = figures(6, false).orElseThrow();
     var repairs = Collections.nCopies(55, plain.repairs().getFirst());
     assertThat(List.of(341_053, 341_054))
-        .map(
-            decoded ->
-                new CodeFigures(
-                        48,
-                        1,
-                        1,
-                        repairs,
-                        List.of(1.0, 1.0, 1.0, decoded / 341_055.0),
-                        9,
-                        plain.evidence(),
-                        Optional.empty(),
-                        List.of())
-                    .survives())
+        .map(decoded ->
+            new CodeFigures(
+                    48,
+                    1,
+                    1,
+                    repairs,
+                    List.of(1.0, 1.0, 1.0, decoded / 341_055.0),
+                    9,
+                    plain.evidence(),
+                    Optional.empty(),
+                    List.of())
+                .survives())
         .containsExactly(
             "any 3, 99.9994 % of 4 (341,053 of 341,055)",
             "any 3, 99.9997 % of 4 (341,054 of 341,055)");

@@ -159,12 +159,11 @@ public final class BackendProcess implements ServerProcess {
     var self = place.member().self();
     StartupText.machine(text, self);
     StartupText.line(text, "roles", ProcessRole.describe(self.roles()));
-    disks.ifPresent(
-        own ->
-            StartupText.line(
-                text,
-                "disks",
-                "%d online, %d offline".formatted(own.all().size(), own.offline().size())));
+    disks.ifPresent(own ->
+        StartupText.line(
+            text,
+            "disks",
+            "%d online, %d offline".formatted(own.all().size(), own.offline().size())));
     StartupText.line(
         text,
         "metrics",

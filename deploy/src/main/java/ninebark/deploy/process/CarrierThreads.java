@@ -168,11 +168,10 @@ public final class CarrierThreads {
   /** Returns true if a new virtual thread soon gets a carrier. */
   private boolean canRun() throws InterruptedException {
     var hasRun = new CountDownLatch(1);
-    Thread.startVirtualThread(
-        () -> {
-          hasProbeRun.set(true);
-          hasRun.countDown();
-        });
+    Thread.startVirtualThread(() -> {
+      hasProbeRun.set(true);
+      hasRun.countDown();
+    });
     return hasRun.await(MAX_DELAY.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

@@ -55,13 +55,12 @@ public final class LogQueue extends AsyncAppender {
       return;
     }
     admit(event)
-        .ifPresent(
-            before -> {
-              if (before.omittedCount > 0) {
-                super.append(note(event, before));
-              }
-              super.append(event);
-            });
+        .ifPresent(before -> {
+          if (before.omittedCount > 0) {
+            super.append(note(event, before));
+          }
+          super.append(event);
+        });
   }
 
   private static boolean isAboutRequest(ILoggingEvent event) {

@@ -170,10 +170,9 @@ final class MemberBackend implements StoreBackend {
         clusterMap
             .map(CurrentClusterMap::get)
             .filter(map -> !map.draining().isEmpty())
-            .filter(
-                map ->
-                    map.remainingDisks().stream().map(DiskLocation::az).distinct().count()
-                        < ENOUGH_REPLICAS)
+            .filter(map ->
+                map.remainingDisks().stream().map(DiskLocation::az).distinct().count()
+                    < ENOUGH_REPLICAS)
             .isPresent();
     return voters.contains(inputs.name())
         && (voters.size() < ENOUGH_REPLICAS || shrinks)

@@ -149,11 +149,10 @@ final class ServerBackend implements StoreBackend {
       return 0;
     }
     return classes.configured().values().stream()
-        .mapToInt(
-            one ->
-                one instanceof StorageClasses.StorageClass.Available(var upload, _, _)
-                    ? upload.scheme().m()
-                    : 0)
+        .mapToInt(one ->
+            one instanceof StorageClasses.StorageClass.Available(var upload, _, _)
+                ? upload.scheme().m()
+                : 0)
         .max()
         .orElse(0);
   }

@@ -106,11 +106,10 @@ public record ServerLoop(
       hasStarted.set(true);
       if (process instanceof Store store) {
         failure.store = Optional.of(store);
-        store.whenRestorationIsDue(
-            () -> {
-              LOG.error("starting again with a mirror of the index, because the index is damaged");
-              signal.restart();
-            });
+        store.whenRestorationIsDue(() -> {
+          LOG.error("starting again with a mirror of the index, because the index is damaged");
+          signal.restart();
+        });
       }
       listener.started(process);
       if (signal.await()) {

@@ -158,13 +158,12 @@ public final class StallWatchdog {
     var logging =
         Thread.ofPlatform()
             .daemon()
-            .start(
-                () -> {
-                  LOG.error(
-                      "stopping, because no request has been able to run for a minute. Please report this bug with these threads:\n{}",
-                      dump);
-                  StopSignal.halt(1);
-                });
+            .start(() -> {
+              LOG.error(
+                  "stopping, because no request has been able to run for a minute. Please report this bug with these threads:\n{}",
+                  dump);
+              StopSignal.halt(1);
+            });
     try {
       var _ = logging.join(LOG_TIMEOUT);
     } catch (InterruptedException _) {

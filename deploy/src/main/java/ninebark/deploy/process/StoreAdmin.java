@@ -183,15 +183,13 @@ final class StoreAdmin {
     earlierCodes = data.server().map(_ -> resources.add(workers.earlierCodes()));
     voter = data.cluster().flatMap(MemberBackend::voter);
     upgrade =
-        members.map(
-            _ ->
-                resources.add(
-                    new ClusterUpgrade(data.index, this::obstacleToUpgrade, Upgrade.TRIAL_TIME)));
+        members.map(_ ->
+            resources.add(
+                new ClusterUpgrade(data.index, this::obstacleToUpgrade, Upgrade.TRIAL_TIME)));
     settings =
-        members.map(
-            _ ->
-                resources.add(
-                    new SharedSettings(data.index, inputs.name(), this::gatewayNames, config)));
+        members.map(_ ->
+            resources.add(
+                new SharedSettings(data.index, inputs.name(), this::gatewayNames, config)));
     codes = new CodeEndpoints(data.map, planning());
     durability = resources.add(durability());
     quotas = resources.add(QuotaMonitor.start(data.index, buckets, meters));
@@ -201,16 +199,15 @@ final class StoreAdmin {
     partitions =
         data.cluster()
             .map(cluster -> cluster.replicas)
-            .map(
-                all ->
-                    resources.add(
-                        PartitionMonitor.start(
-                            data.index,
-                            config.cluster().partitionLimits(),
-                            new PartitionBalancer(
-                                data.index, all.group().id(), all::voters, data.time::isClockRight),
-                            workers.isBackgroundLeader,
-                            meters)));
+            .map(all ->
+                resources.add(
+                    PartitionMonitor.start(
+                        data.index,
+                        config.cluster().partitionLimits(),
+                        new PartitionBalancer(
+                            data.index, all.group().id(), all::voters, data.time::isClockRight),
+                        workers.isBackgroundLeader,
+                        meters)));
     if (members.isPresent()) {
       // Before the first status, which would otherwise report the machines that are away.
       workers.maintenance.refresh();
@@ -309,12 +306,11 @@ final class StoreAdmin {
   }
 
   private Optional<MemberStatus> memberStatus() {
-    return upkeep.map(
-        present ->
-            present.status(
-                data.member().orElseThrow().peers(),
-                data.cluster().orElseThrow().missingMirrorCount(),
-                workers.maintenance.ends()));
+    return upkeep.map(present ->
+        present.status(
+            data.member().orElseThrow().peers(),
+            data.cluster().orElseThrow().missingMirrorCount(),
+            workers.maintenance.ends()));
   }
 
   private Map<DiskId, String> diskNames() {
@@ -421,13 +417,9 @@ final class StoreAdmin {
         new BackupEndpoints(s3.backup, s3.restores, s3.rehearsals, data.localKey.accessKeyId());
     endpoints.putAll(
         members
-            .map(
-                list ->
-                    MachineEndpoints.withRemoval(
-                        disks,
-                        list,
-                        maintenance(),
-                        data.cluster().orElseThrow()::missingMirrorCount))
+            .map(list ->
+                MachineEndpoints.withRemoval(
+                    disks, list, maintenance(), data.cluster().orElseThrow()::missingMirrorCount))
             .orElse(disks));
     endpoints.putAll(MachineEndpoints.removalOfStolen(disks, members, backup::local));
     endpoints.putAll(MachineEndpoints.members(members));
@@ -632,10 +624,8 @@ final class StoreAdmin {
             .toList();
     var others =
         machines().members().stream()
-            .filter(
-                one ->
-                    !offline.contains(one.name())
-                        && !one.roles().equals(Set.of(ProcessRole.GATEWAY)))
+            .filter(one ->
+                !offline.contains(one.name()) && !one.roles().equals(Set.of(ProcessRole.GATEWAY)))
             .toList();
     return new MemberSurvey(member.file())
             .ask(others, MachineSpace.TOPIC, SpaceCollector.PEER_TIMEOUT, MachineSpace.class)
@@ -706,19 +696,18 @@ final class StoreAdmin {
     var configured = new ArrayList<ConfiguredClass>();
     data.classes
         .configured()
-        .forEach(
-            (name, one) -> {
-              var longTerm = one.longTermKind().withoutCompression();
-              configured.add(
-                  new ConfiguredClass(
-                      name,
-                      one instanceof StorageClass.Available available
-                          ? available.kind().withoutCompression()
-                          : longTerm,
-                      longTerm,
-                      data.settingsOfClass(name).survivesAzsCount(),
-                      data.classes.refusal(name)));
-            });
+        .forEach((name, one) -> {
+          var longTerm = one.longTermKind().withoutCompression();
+          configured.add(
+              new ConfiguredClass(
+                  name,
+                  one instanceof StorageClass.Available available
+                      ? available.kind().withoutCompression()
+                      : longTerm,
+                  longTerm,
+                  data.settingsOfClass(name).survivesAzsCount(),
+                  data.classes.refusal(name)));
+        });
     return configured;
   }
 

@@ -315,10 +315,9 @@ final class StoreData {
     return map.get()
         .location(disk)
         .map(DiskLocation::node)
-        .filter(
-            name ->
-                nodes().stream()
-                    .anyMatch(one -> one.node().equals(name) && one.offlineReason().isPresent()))
+        .filter(name ->
+            nodes().stream()
+                .anyMatch(one -> one.node().equals(name) && one.offlineReason().isPresent()))
         .filter(name -> links().reaches(name))
         .isPresent();
   }

@@ -194,10 +194,9 @@ final class StoreGateway {
     config
         .audit()
         .webhook()
-        .map(
-            address ->
-                new AuditDestination.Webhook(
-                    URI.create(address), config.audit().webhookAuthorization()))
+        .map(address ->
+            new AuditDestination.Webhook(
+                URI.create(address), config.audit().webhookAuthorization()))
         .ifPresent(destinations::add);
     var copies = new ArrayList<AuditCopy>();
     for (var destination : destinations) {

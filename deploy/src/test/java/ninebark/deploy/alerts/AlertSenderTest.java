@@ -100,13 +100,12 @@ class AlertSenderTest {
   void a_mail_server_cannot_fill_the_heap() throws Exception {
     try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Thread.startVirtualThread(
-          new FutureTask<>(
-              () -> {
-                try (var socket = server.accept()) {
-                  socket.getOutputStream().write("220-more\r\n".repeat(100_000).getBytes(UTF_8));
-                  return socket.getInputStream().read();
-                }
-              }));
+          new FutureTask<>(() -> {
+            try (var socket = server.accept()) {
+              socket.getOutputStream().write("220-more\r\n".repeat(100_000).getBytes(UTF_8));
+              return socket.getInputStream().read();
+            }
+          }));
       assertThat(mail("smtp://localhost:" + server.getLocalPort(), "word")).contains("do not end");
     }
   }

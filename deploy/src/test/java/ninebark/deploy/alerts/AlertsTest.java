@@ -134,10 +134,8 @@ class AlertsTest {
         "--secret-file=" + secret,
         "--authority=" + inboxes.authority);
     var withFile = "{\"kind\": \"webhook\", \"url\": \"https://a/\", \"authority\": \"/dev/ptmx\"}";
-    assertThatThrownBy(
-            () ->
-                admin(store)
-                    .sendSecrets(AlertEndpoints.ADD, Map.of("name", "a"), withFile, TIMEOUT))
+    assertThatThrownBy(() ->
+            admin(store).sendSecrets(AlertEndpoints.ADD, Map.of("name", "a"), withFile, TIMEOUT))
         .hasMessageContaining("not the name of a file");
     alerts(store, 0, "add", "hook", inboxes.webUrl("/hidden-path"));
     assertThat(alerts(store, 0, "test")).contains("me: has accepted", "hook: has accepted");

@@ -130,19 +130,16 @@ class BackupCrashIT {
             .uploadId();
     var parts =
         IntStream.rangeClosed(1, count)
-            .mapToObj(
-                number -> {
-                  var body =
-                      RequestBody.fromBytes(
-                          Arrays.copyOfRange(
-                              bytes, (number - 1) * PART_BYTES, number * PART_BYTES));
-                  var etag =
-                      s3.uploadPart(
-                              r -> r.bucket(BUCKET).key(key).uploadId(upload).partNumber(number),
-                              body)
-                          .eTag();
-                  return CompletedPart.builder().partNumber(number).eTag(etag).build();
-                })
+            .mapToObj(number -> {
+              var body =
+                  RequestBody.fromBytes(
+                      Arrays.copyOfRange(bytes, (number - 1) * PART_BYTES, number * PART_BYTES));
+              var etag =
+                  s3.uploadPart(
+                          r -> r.bucket(BUCKET).key(key).uploadId(upload).partNumber(number), body)
+                      .eTag();
+              return CompletedPart.builder().partNumber(number).eTag(etag).build();
+            })
             .toList();
     s3.completeMultipartUpload(
         r -> r.bucket(BUCKET).key(key).uploadId(upload).multipartUpload(all -> all.parts(parts)));

@@ -81,11 +81,9 @@ class BackupIT {
     savedKey = folder.resolve("saved.key").toString();
     startStore("first");
     s3.createBucket(r -> r.bucket(BUCKET));
-    s3.putBucketTagging(
-        r ->
-            r.bucket(BUCKET)
-                .tagging(
-                    all -> all.tagSet(List.of(Tag.builder().key("team").value("web").build()))));
+    s3.putBucketTagging(r ->
+        r.bucket(BUCKET)
+            .tagging(all -> all.tagSet(List.of(Tag.builder().key("team").value("web").build()))));
     KEYS.forEach(key -> put(key, content(key)));
   }
 
@@ -255,14 +253,12 @@ class BackupIT {
     }
 
     for (var each : provider.listObjectVersions(r -> r.bucket(BACKUP)).versions()) {
-      assertThatThrownBy(
-              () ->
-                  provider.deleteObject(
-                      r ->
-                          r.bucket(BACKUP)
-                              .key(each.key())
-                              .versionId(each.versionId())
-                              .bypassGovernanceRetention(true)))
+      assertThatThrownBy(() ->
+              provider.deleteObject(r ->
+                  r.bucket(BACKUP)
+                      .key(each.key())
+                      .versionId(each.versionId())
+                      .bypassGovernanceRetention(true)))
           .isInstanceOf(S3Exception.class);
       provider.putObject(r -> r.bucket(BACKUP).key(each.key()), RequestBody.fromString("forged"));
       // MinIO lets a writer date a version, and then lists it as the first.
@@ -403,16 +399,15 @@ class BackupIT {
     store.reencode("STANDARD");
     objects.delete(s3, number -> number % 4 != 0);
     var compaction =
-        new FutureTask<>(
-            () -> {
-              Await.await(
-                  StoreProcess.TIMEOUT,
-                  () -> {
-                    store.reencode("STANDARD");
-                    return store.pages().metric("ninebark_pack_compaction_bytes_total") > 0;
-                  });
-              return true;
-            });
+        new FutureTask<>(() -> {
+          Await.await(
+              StoreProcess.TIMEOUT,
+              () -> {
+                store.reencode("STANDARD");
+                return store.pages().metric("ninebark_pack_compaction_bytes_total") > 0;
+              });
+          return true;
+        });
     CommandOutput.printed(0, "keys", "root", "backup", savedKey, "--data", data);
     Thread.startVirtualThread(compaction);
     // Each folder gets all bytes. A member that moves while it is read is retried below.

@@ -295,14 +295,12 @@ final class HostileProvider implements AutoCloseable {
     versions.forEach(version -> latest.putIfAbsent(version.name, version));
     var rest =
         versions(folder + query.getOrDefault("prefix", "")).stream()
-            .filter(
-                each ->
-                    afterId.isEmpty()
-                        ? each.name.compareTo(afterKey) > 0
-                        : ORDER.compare(each, byId.get(afterId)) > 0)
-            .filter(
-                each ->
-                    hasVersions || (each.equals(latest.get(each.name)) && each.bytes.isPresent()))
+            .filter(each ->
+                afterId.isEmpty()
+                    ? each.name.compareTo(afterKey) > 0
+                    : ORDER.compare(each, byId.get(afterId)) > 0)
+            .filter(each ->
+                hasVersions || (each.equals(latest.get(each.name)) && each.bytes.isPresent()))
             .toList();
     var page = rest.stream().limit(PAGE_COUNT).toList();
     Function<Version, String> key =
@@ -338,11 +336,10 @@ final class HostileProvider implements AutoCloseable {
     return isEncoded
         ? URLEncoder.encode(key, UTF_8).replace("%2F", "/")
         : key.codePoints()
-            .mapToObj(
-                point ->
-                    point < ' ' || point == '<' || point == '&'
-                        ? "&#" + point + ";"
-                        : Character.toString(point))
+            .mapToObj(point ->
+                point < ' ' || point == '<' || point == '&'
+                    ? "&#" + point + ";"
+                    : Character.toString(point))
             .collect(Collectors.joining());
   }
 

@@ -50,29 +50,26 @@ final class ProviderProxy implements AutoCloseable {
         var front = listener.accept();
         var back = tls.getSocketFactory().createSocket(provider.getHost(), provider.getPort());
         var waiting = new ConcurrentLinkedQueue<String>();
-        Thread.startVirtualThread(
-            () ->
-                forward(
-                    front,
-                    back,
-                    text -> {
-                      var line = REQUEST.matcher(text);
-                      if (line.lookingAt()) {
-                        waiting.add(line.group());
-                      }
-                    }));
-        Thread.startVirtualThread(
-            () ->
-                forward(
-                    back,
-                    front,
-                    _ ->
-                        Optional.ofNullable(waiting.poll())
-                            .ifPresent(
-                                request -> {
-                                  requests.add(request);
-                                  beforeResponse.accept(request);
-                                })));
+        Thread.startVirtualThread(() ->
+            forward(
+                front,
+                back,
+                text -> {
+                  var line = REQUEST.matcher(text);
+                  if (line.lookingAt()) {
+                    waiting.add(line.group());
+                  }
+                }));
+        Thread.startVirtualThread(() ->
+            forward(
+                back,
+                front,
+                _ ->
+                    Optional.ofNullable(waiting.poll())
+                        .ifPresent(request -> {
+                          requests.add(request);
+                          beforeResponse.accept(request);
+                        })));
       }
     } catch (IOException _) {
       // The proxy or the provider was closed.

@@ -73,7 +73,8 @@ final class RestoreHistory implements AutoCloseable {
         <Expiration><Days>4</Days></Expiration>%s</Rule>
       <Rule><Status>Enabled</Status><Filter><Tag><Key>state</Key><Value>final</Value></Tag></Filter>
         <NoncurrentVersionExpiration><NoncurrentDays>5</NoncurrentDays></NoncurrentVersionExpiration></Rule>
-      </LifecycleConfiguration>""";
+      </LifecycleConfiguration>\
+      """;
   private static final String TRANSITION =
       "<NoncurrentVersionTransition><NoncurrentDays>1</NoncurrentDays><StorageClass>COLD</StorageClass></NoncurrentVersionTransition>";
 

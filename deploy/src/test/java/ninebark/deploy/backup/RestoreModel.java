@@ -61,9 +61,8 @@ final class RestoreModel {
      */
     State asFiles() {
       var files = new TreeMap<String, List<Version>>();
-      byName.forEach(
-          (name, versions) ->
-              versions.getFirst().body.ifPresent(body -> files.put(name, List.of(file(body)))));
+      byName.forEach((name, versions) ->
+          versions.getFirst().body.ifPresent(body -> files.put(name, List.of(file(body)))));
       return new State(files);
     }
 
@@ -144,10 +143,8 @@ final class RestoreModel {
         .map(found -> RestorePointId.parse(found.group(1)))
         .filter(id -> own.stream().anyMatch(name -> name.contains(millis(id.time()))))
         .max(
-            Comparator.<RestorePointId, Boolean>comparing(
-                    id ->
-                        ofUnknownWriter.stream()
-                            .noneMatch(name -> name.contains(millis(id.time()))))
+            Comparator.<RestorePointId, Boolean>comparing(id ->
+                    ofUnknownWriter.stream().noneMatch(name -> name.contains(millis(id.time()))))
                 .thenComparing(RestorePointId::time))
         .orElseThrow(() -> new AssertionError("no point of the real store is offered: " + output));
   }
@@ -246,9 +243,8 @@ final class RestoreModel {
     return byManifest.entrySet().stream()
         .filter(manifest -> manifest.getKey().contains(millis(point)))
         .map(Map.Entry::getValue)
-        .reduce(
-            (one, other) ->
-                new Span(Math.min(one.first, other.first), Math.max(one.last, other.last)));
+        .reduce((one, other) ->
+            new Span(Math.min(one.first, other.first), Math.max(one.last, other.last)));
   }
 
   private static List<Version> foreign(List<Version> restored, List<State> allowed, String name) {
@@ -260,10 +256,9 @@ final class RestoreModel {
   private static List<Version> missing(List<Version> restored, List<State> allowed, String name) {
     return allowed.getFirst().of(name).stream()
         .filter(version -> !identities(restored).contains(version.identity))
-        .filter(
-            version ->
-                allowed.stream()
-                    .allMatch(state -> identities(state.of(name)).contains(version.identity)))
+        .filter(version ->
+            allowed.stream()
+                .allMatch(state -> identities(state.of(name)).contains(version.identity)))
         .toList();
   }
 

@@ -151,15 +151,14 @@ class StoreRecoveryTest {
 
   private List<Tuple> versions(String bucket) {
     return s3.listObjectVersions(r -> r.bucket(bucket)).versions().stream()
-        .map(
-            one ->
-                tuple(
-                    one.key(),
-                    one.versionId(),
-                    one.lastModified(),
-                    one.eTag(),
-                    one.isLatest(),
-                    one.storageClassAsString()))
+        .map(one ->
+            tuple(
+                one.key(),
+                one.versionId(),
+                one.lastModified(),
+                one.eTag(),
+                one.isLatest(),
+                one.storageClassAsString()))
         .toList();
   }
 
@@ -453,10 +452,9 @@ class StoreRecoveryTest {
 
     link.cut();
     try (var once = store.clientWithoutRetries()) {
-      assertThatThrownBy(
-              () ->
-                  once.putObjectLegalHold(
-                      r -> r.bucket("vault").key("held").legalHold(hold -> hold.status("ON"))))
+      assertThatThrownBy(() ->
+              once.putObjectLegalHold(
+                  r -> r.bucket("vault").key("held").legalHold(hold -> hold.status("ON"))))
           .isInstanceOfSatisfying(
               S3Exception.class, refused -> assertThat(refused.statusCode()).isEqualTo(503));
     }
@@ -465,20 +463,16 @@ class StoreRecoveryTest {
         TIMEOUT,
         () -> assertThatCode(() -> assertHas("vault", "source", 1)).doesNotThrowAnyException());
     s3.putObjectLegalHold(r -> r.bucket("vault").key("held").legalHold(hold -> hold.status("ON")));
-    s3.putObjectRetention(
-        r ->
-            r.bucket("vault")
-                .key("retained")
-                .retention(kept -> kept.mode("COMPLIANCE").retainUntilDate(until)));
+    s3.putObjectRetention(r ->
+        r.bucket("vault")
+            .key("retained")
+            .retention(kept -> kept.mode("COMPLIANCE").retainUntilDate(until)));
     copy("copied", r -> r.objectLockMode("COMPLIANCE").objectLockRetainUntilDate(until));
-    s3.putObjectLockConfiguration(
-        r ->
-            r.bucket("vault")
-                .objectLockConfiguration(
-                    lock ->
-                        lock.objectLockEnabled("Enabled")
-                            .rule(
-                                rule -> rule.defaultRetention(d -> d.mode("COMPLIANCE").days(9)))));
+    s3.putObjectLockConfiguration(r ->
+        r.bucket("vault")
+            .objectLockConfiguration(lock ->
+                lock.objectLockEnabled("Enabled")
+                    .rule(rule -> rule.defaultRetention(d -> d.mode("COMPLIANCE").days(9)))));
     copy("by default", _ -> {});
     s3.renameObject(r -> r.bucket("vault").key("renamed").renameSource("vault/old%20name"));
     // When this object has left, the tier's catalog has all the others.
@@ -496,14 +490,13 @@ class StoreRecoveryTest {
   }
 
   private void copy(String key, Consumer<CopyObjectRequest.Builder> lock) {
-    s3.copyObject(
-        r ->
-            r.sourceBucket("vault")
-                .sourceKey("source")
-                .destinationBucket("vault")
-                .destinationKey(key)
-                .storageClass("COLD")
-                .applyMutation(lock));
+    s3.copyObject(r ->
+        r.sourceBucket("vault")
+            .sourceKey("source")
+            .destinationBucket("vault")
+            .destinationKey(key)
+            .storageClass("COLD")
+            .applyMutation(lock));
   }
 
   private void assertLockedVersionsNeedNoProvider() throws IOException {

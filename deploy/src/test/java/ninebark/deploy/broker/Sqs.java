@@ -72,13 +72,12 @@ final class Sqs extends Broker {
   private String call(String service, Map<String, String> fields)
       throws IOException, InterruptedException {
     var query = new StringBuilder();
-    fields.forEach(
-        (name, value) ->
-            query
-                .append(name)
-                .append('=')
-                .append(URLEncoder.encode(value, StandardCharsets.UTF_8))
-                .append('&'));
+    fields.forEach((name, value) ->
+        query
+            .append(name)
+            .append('=')
+            .append(URLEncoder.encode(value, StandardCharsets.UTF_8))
+            .append('&'));
     // Moto chooses the service by the signature, which it does not verify.
     var response =
         http.send(

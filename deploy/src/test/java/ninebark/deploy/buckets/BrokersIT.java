@@ -89,11 +89,10 @@ class BrokersIT {
     }
     var all = IntStream.rangeClosed(1, VERSIONS).boxed().toList();
     assertThat(sizes)
-        .allSatisfy(
-            (_, byKey) ->
-                assertThat(byKey)
-                    .hasSize(KEYS)
-                    .allSatisfy((_, found) -> assertThat(found).containsExactlyElementsOf(all)));
+        .allSatisfy((_, byKey) ->
+            assertThat(byKey)
+                .hasSize(KEYS)
+                .allSatisfy((_, found) -> assertThat(found).containsExactlyElementsOf(all)));
   }
 
   /** Declares all brokers, and a server that does not exist. */
@@ -141,11 +140,10 @@ class BrokersIT {
   }
 
   private static void configure(S3Client s3, List<QueueConfiguration> rules, boolean isUntested) {
-    s3.putBucketNotificationConfiguration(
-        put ->
-            put.bucket(BUCKET)
-                .skipDestinationValidation(isUntested)
-                .notificationConfiguration(all -> all.queueConfigurations(rules)));
+    s3.putBucketNotificationConfiguration(put ->
+        put.bucket(BUCKET)
+            .skipDestinationValidation(isUntested)
+            .notificationConfiguration(all -> all.queueConfigurations(rules)));
   }
 
   /** Uploads some versions of each object, whose sizes are the numbers of the versions. */

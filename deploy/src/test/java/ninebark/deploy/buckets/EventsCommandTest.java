@@ -79,16 +79,14 @@ class EventsCommandTest {
       assertThat(received).singleElement().asString().contains("s3:TestEvent");
 
       s3.createBucket(create -> create.bucket("photos"));
-      s3.putBucketNotificationConfiguration(
-          put ->
-              put.bucket("photos")
-                  .notificationConfiguration(
-                      all ->
-                          all.queueConfigurations(
-                              QueueConfiguration.builder()
-                                  .queueArn(ARN)
-                                  .events(Event.S3_OBJECT_CREATED)
-                                  .build())));
+      s3.putBucketNotificationConfiguration(put ->
+          put.bucket("photos")
+              .notificationConfiguration(all ->
+                  all.queueConfigurations(
+                      QueueConfiguration.builder()
+                          .queueArn(ARN)
+                          .events(Event.S3_OBJECT_CREATED)
+                          .build())));
       for (var key : List.of("a", "b")) {
         s3.putObject(put -> put.bucket("photos").key(key), RequestBody.fromString(key));
       }

@@ -31,10 +31,9 @@ class QuotaCommandTest {
       assertThat(
               printed(0, "bucket", "quota", "set", "photos", "--bytes", "100kB", "--admin", admin))
           .containsPattern("bucket photos +92.8 KiB +97.7 KiB +1 +- +95 %");
-      assertThatThrownBy(
-              () ->
-                  s3.putObject(
-                      r -> r.bucket("photos").key("b"), RequestBody.fromString("x".repeat(6000))))
+      assertThatThrownBy(() ->
+              s3.putObject(
+                  r -> r.bucket("photos").key("b"), RequestBody.fromString("x".repeat(6000))))
           .hasMessageContaining("quota of 100000 bytes");
       assertThat(printed(3, "status", "--admin", admin))
           .contains("bucket photos uses 95 % of its quota", "'ninebark bucket quota show'");

@@ -66,10 +66,8 @@ class RewindCommandTest {
 
   private static void createVersioned(S3Client s3) {
     s3.createBucket(r -> r.bucket("photos"));
-    s3.putBucketVersioning(
-        r ->
-            r.bucket("photos")
-                .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
+    s3.putBucketVersioning(r ->
+        r.bucket("photos").versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
   }
 
   @Test

@@ -120,41 +120,37 @@ class BrowserIT {
       share(s3, "shared", origin);
       share(s3, "site", origin);
       s3.deletePublicAccessBlock(request -> request.bucket("site"));
-      s3.putBucketPolicy(
-          request ->
-              request
-                  .bucket("site")
-                  .policy(
-                      """
-                      {"Version": "2012-10-17", "Statement": [{"Effect": "Allow",
-                       "Principal": "*", "Action": "s3:GetObject",
-                       "Resource": "arn:aws:s3:::site/*"}]}\
-                      """));
+      s3.putBucketPolicy(request ->
+          request
+              .bucket("site")
+              .policy(
+                  """
+                  {"Version": "2012-10-17", "Statement": [{"Effect": "Allow",
+                   "Principal": "*", "Action": "s3:GetObject",
+                   "Resource": "arn:aws:s3:::site/*"}]}\
+                  """));
       s3.putObject(
           request -> request.bucket("site").key("index.html"), RequestBody.fromString("home"));
-      s3.putBucketWebsite(
-          request ->
-              request
-                  .bucket("site")
-                  .websiteConfiguration(
-                      website -> website.indexDocument(index -> index.suffix("index.html"))));
+      s3.putBucketWebsite(request ->
+          request
+              .bucket("site")
+              .websiteConfiguration(
+                  website -> website.indexDocument(index -> index.suffix("index.html"))));
     }
   }
 
   private static void share(S3Client s3, String bucket, String origin) {
-    s3.putBucketCors(
-        request ->
-            request
-                .bucket(bucket)
-                .corsConfiguration(
-                    cors ->
-                        cors.corsRules(
-                            CORSRule.builder()
-                                .allowedOrigins(origin)
-                                .allowedMethods("GET", "PUT")
-                                .allowedHeaders("content-type")
-                                .exposeHeaders("etag")
-                                .build())));
+    s3.putBucketCors(request ->
+        request
+            .bucket(bucket)
+            .corsConfiguration(cors ->
+                cors.corsRules(
+                    CORSRule.builder()
+                        .allowedOrigins(origin)
+                        .allowedMethods("GET", "PUT")
+                        .allowedHeaders("content-type")
+                        .exposeHeaders("etag")
+                        .build())));
   }
 
   private static String page(String origin) throws IOException {
@@ -170,15 +166,11 @@ class BrowserIT {
       given.put(
           "writeUrl",
           presigner
-              .presignPutObject(
-                  presign ->
-                      presign
-                          .signatureDuration(Duration.ofMinutes(10))
-                          .putObjectRequest(
-                              put ->
-                                  put.bucket("shared")
-                                      .key("written")
-                                      .contentType("text/x-of-the-page")))
+              .presignPutObject(presign ->
+                  presign
+                      .signatureDuration(Duration.ofMinutes(10))
+                      .putObjectRequest(put ->
+                          put.bucket("shared").key("written").contentType("text/x-of-the-page")))
               .url()
               .toString());
     }
@@ -193,11 +185,10 @@ class BrowserIT {
 
   private static String get(S3Presigner presigner, String bucket, String key) {
     return presigner
-        .presignGetObject(
-            presign ->
-                presign
-                    .signatureDuration(Duration.ofMinutes(10))
-                    .getObjectRequest(request -> request.bucket(bucket).key(key)))
+        .presignGetObject(presign ->
+            presign
+                .signatureDuration(Duration.ofMinutes(10))
+                .getObjectRequest(request -> request.bucket(bucket).key(key)))
         .url()
         .toString();
   }

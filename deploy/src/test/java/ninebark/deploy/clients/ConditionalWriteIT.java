@@ -29,19 +29,18 @@ class ConditionalWriteIT {
       var writers = new ArrayList<Callable<Integer>>();
       for (int i = 0; i < WRITERS; i++) {
         int writer = i;
-        writers.add(
-            () -> {
-              try {
-                s3.putObject(
-                    r -> r.bucket("race").key("one").ifNoneMatch("*"),
-                    RequestBody.fromString("writer " + writer));
-                winner.set(writer);
-                return won.incrementAndGet();
-              } catch (S3Exception answer) {
-                assertThat(answer.statusCode()).isEqualTo(412);
-                return refused.incrementAndGet();
-              }
-            });
+        writers.add(() -> {
+          try {
+            s3.putObject(
+                r -> r.bucket("race").key("one").ifNoneMatch("*"),
+                RequestBody.fromString("writer " + writer));
+            winner.set(writer);
+            return won.incrementAndGet();
+          } catch (S3Exception answer) {
+            assertThat(answer.statusCode()).isEqualTo(412);
+            return refused.incrementAndGet();
+          }
+        });
       }
       try (var threads = Executors.newFixedThreadPool(WRITERS)) {
         for (var done : threads.invokeAll(writers)) {

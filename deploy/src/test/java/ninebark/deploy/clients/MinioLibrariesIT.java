@@ -152,23 +152,22 @@ class MinioLibrariesIT {
     assertThat(ours.keySet()).isEqualTo(theirs.keySet());
     assertThat(ours.get(new Call("put no option", "multipart"))).startsWith("works");
     var rows = new ArrayList<String>();
-    theirs.forEach(
-        (call, atMinio) -> {
-          var here = ours.get(call);
-          System.out.println(
-              String.join(
-                  "\t", library.name, call.option, call.body, atMinio.getFirst(), here.getFirst()));
-          // No application relies on the code with which MinIO refuses what works here.
-          var ofMinio =
-              here.getFirst().equals("works")
-                  ? only(atMinio, here).replaceFirst("^error .*", "error")
-                  : only(atMinio, here);
-          if (!Set.copyOf(atMinio).equals(Set.copyOf(here))) {
-            rows.add(
-                "| %s | %s | %s | %s |"
-                    .formatted(library.name, call.option, ofMinio, only(here, atMinio)));
-          }
-        });
+    theirs.forEach((call, atMinio) -> {
+      var here = ours.get(call);
+      System.out.println(
+          String.join(
+              "\t", library.name, call.option, call.body, atMinio.getFirst(), here.getFirst()));
+      // No application relies on the code with which MinIO refuses what works here.
+      var ofMinio =
+          here.getFirst().equals("works")
+              ? only(atMinio, here).replaceFirst("^error .*", "error")
+              : only(atMinio, here);
+      if (!Set.copyOf(atMinio).equals(Set.copyOf(here))) {
+        rows.add(
+            "| %s | %s | %s | %s |"
+                .formatted(library.name, call.option, ofMinio, only(here, atMinio)));
+      }
+    });
     return rows;
   }
 

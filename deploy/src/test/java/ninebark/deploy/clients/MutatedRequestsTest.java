@@ -285,13 +285,12 @@ class MutatedRequestsTest {
       var request = new RawRequest(text.replace("{md5}", md5));
       change.accept(request);
       var response = request.send(port, MinioServer.ACCESS_KEY, MinioServer.SECRET_KEY);
-      CAPTURED.forEach(
-          (name, pattern) -> {
-            var found = pattern.matcher(response);
-            if (response.startsWith("HTTP/1.1 2") && found.find()) {
-              values.put(name, found.group(1));
-            }
-          });
+      CAPTURED.forEach((name, pattern) -> {
+        var found = pattern.matcher(response);
+        if (response.startsWith("HTTP/1.1 2") && found.find()) {
+          values.put(name, found.group(1));
+        }
+      });
       return response;
     }
 

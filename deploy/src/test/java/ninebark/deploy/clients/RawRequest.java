@@ -133,16 +133,15 @@ final class RawRequest {
     if (field.value.matches("[A-Z]+")) {
       edits.put("in lower case", one -> List.of(one.getFirst().toLowerCase(Locale.ROOT)));
     }
-    edits.forEach(
-        (name, edit) ->
-            changes.put(
-                label + " " + name,
-                request -> {
-                  var fields = list.apply(request);
-                  for (var value : edit.apply(remove(fields, field.name))) {
-                    fields.add(new Field(field.name, value));
-                  }
-                }));
+    edits.forEach((name, edit) ->
+        changes.put(
+            label + " " + name,
+            request -> {
+              var fields = list.apply(request);
+              for (var value : edit.apply(remove(fields, field.name))) {
+                fields.add(new Field(field.name, value));
+              }
+            }));
   }
 
   /** Removes the fields with a name, and returns their values. */

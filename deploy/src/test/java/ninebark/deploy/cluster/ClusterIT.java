@@ -132,11 +132,10 @@ class ClusterIT {
             printed(
                 0, "bucket", "events", "add", "gone", "http://127.0.0.1:1", "--data", gateway)));
     s3.createBucket(create -> create.bucket(BUCKET));
-    s3.putBucketNotificationConfiguration(
-        put ->
-            put.bucket(BUCKET)
-                .skipDestinationValidation(true)
-                .notificationConfiguration(all -> all.queueConfigurations(rules)));
+    s3.putBucketNotificationConfiguration(put ->
+        put.bucket(BUCKET)
+            .skipDestinationValidation(true)
+            .notificationConfiguration(all -> all.queueConfigurations(rules)));
   }
 
   private static QueueConfiguration rule(String arn) {

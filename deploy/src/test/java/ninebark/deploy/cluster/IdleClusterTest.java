@@ -51,11 +51,10 @@ class IdleClusterTest {
   @Test
   void an_idle_cluster_writes_nothing_and_replaces_a_gateway_that_stops() throws Exception {
     try (var machines = new TestMachines(folder)) {
-      MEMBERS.forEach(
-          one ->
-              machines.configure(
-                  one.name(),
-                  "disk: {sleep: true}\nsnapshots: {interval: 10 s}\nscrub: {start-delay: 0 s}\n"));
+      MEMBERS.forEach(one ->
+          machines.configure(
+              one.name(),
+              "disk: {sleep: true}\nsnapshots: {interval: 10 s}\nscrub: {start-delay: 0 s}\n"));
       machines.found(MEMBERS);
       var text = "x".repeat(100_000);
       try (var s3 = machines.client("g3")) {

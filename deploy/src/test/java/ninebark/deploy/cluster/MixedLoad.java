@@ -118,12 +118,11 @@ final class MixedLoad implements AutoCloseable {
       threads.add(
           Thread.ofPlatform()
               .name("pack-client")
-              .start(
-                  () -> {
-                    try (var s3 = StoreProcess.clientWithoutRetries(endpoint, PACK_TIMEOUT)) {
-                      repeat(() -> writePack(s3, choices));
-                    }
-                  }));
+              .start(() -> {
+                try (var s3 = StoreProcess.clientWithoutRetries(endpoint, PACK_TIMEOUT)) {
+                  repeat(() -> writePack(s3, choices));
+                }
+              }));
     }
   }
 

@@ -245,9 +245,8 @@ class NodeWorkIT {
           TIMEOUT,
           () ->
               cluster.pages(gateway, TIMEOUT).json("/status").get("azs").values().stream()
-                  .anyMatch(
-                      az ->
-                          az.get("az").asString().equals("az-3") && az.get("mayFail").asBoolean()));
+                  .anyMatch(az ->
+                      az.get("az").asString().equals("az-3") && az.get("mayFail").asBoolean()));
     }
   }
 
@@ -423,17 +422,16 @@ class NodeWorkIT {
   }
 
   private long peerBytes(String az) throws IOException {
-    return ofNodes(
-        node ->
-            cluster
-                .pages(node, TIMEOUT)
-                .page("/metrics")
-                .body()
-                .lines()
-                .filter(line -> line.startsWith("ninebark_node_peer_bytes_total{"))
-                .filter(line -> line.contains("peer_az=\"" + az))
-                .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
-                .sum());
+    return ofNodes(node ->
+        cluster
+            .pages(node, TIMEOUT)
+            .page("/metrics")
+            .body()
+            .lines()
+            .filter(line -> line.startsWith("ninebark_node_peer_bytes_total{"))
+            .filter(line -> line.contains("peer_az=\"" + az))
+            .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+            .sum());
   }
 
   private List<JsonNode> disks(String gateway, String endpoint) throws IOException {

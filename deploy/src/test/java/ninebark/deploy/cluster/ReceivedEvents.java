@@ -78,25 +78,23 @@ final class ReceivedEvents {
   List<String> violations(Map<String, Boolean> uploads) {
     var wrong = new ArrayList<>(violations);
     var missing = new HashMap<>(uploads);
-    changes.forEach(
-        (key, all) -> {
-          var before = Optional.<String>empty();
-          for (var change : all.entrySet()) {
-            var etag = change.getValue();
-            if (etag.isPresent()
-                ? missing.remove(MixedLoad.upload(key, etag.get())) == null
-                : before.isEmpty()) {
-              wrong.add(key + ": " + change + " has not happened");
-            }
-            before = etag;
-          }
-        });
-    missing.forEach(
-        (upload, isAcknowledged) -> {
-          if (isAcknowledged) {
-            wrong.add(upload + ": has no event");
-          }
-        });
+    changes.forEach((key, all) -> {
+      var before = Optional.<String>empty();
+      for (var change : all.entrySet()) {
+        var etag = change.getValue();
+        if (etag.isPresent()
+            ? missing.remove(MixedLoad.upload(key, etag.get())) == null
+            : before.isEmpty()) {
+          wrong.add(key + ": " + change + " has not happened");
+        }
+        before = etag;
+      }
+    });
+    missing.forEach((upload, isAcknowledged) -> {
+      if (isAcknowledged) {
+        wrong.add(upload + ": has no event");
+      }
+    });
     return wrong;
   }
 }

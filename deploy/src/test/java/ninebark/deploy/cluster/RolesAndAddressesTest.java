@@ -113,12 +113,11 @@ class RolesAndAddressesTest {
         Stream.of("m1", "m2", "m3").map(name -> TestMachines.Founder.of(name, "all")).toList());
     await(() -> command("m1", "index", "list").lines().count() == 3);
     writeAndReadAll("m1");
-    await(
-        () ->
-            CommandOutput.withExitCode(
-                    TopCommands.index(),
-                    List.of("split", "kept/key-1", "--data=" + folder.resolve("m1")))
-                .startsWith("0 "));
+    await(() ->
+        CommandOutput.withExitCode(
+                TopCommands.index(),
+                List.of("split", "kept/key-1", "--data=" + folder.resolve("m1")))
+            .startsWith("0 "));
 
     var firstAddress = addressOf("m3");
     machines.stop("m3");
@@ -147,16 +146,14 @@ class RolesAndAddressesTest {
             firstAddress,
             JoinOptions.NAME_VARIABLE,
             "i"));
-    await(
-        () ->
-            Pattern.compile("kept/key-1 .* i, m1, m2, m3")
-                .matcher(command("m1", "index", "partitions"))
-                .find());
-    await(
-        () ->
-            CommandOutput.withExitCode(
-                    TopCommands.index(), List.of("merge", "1", "--data=" + folder.resolve("i")))
-                .contains("was merged with"));
+    await(() ->
+        Pattern.compile("kept/key-1 .* i, m1, m2, m3")
+            .matcher(command("m1", "index", "partitions"))
+            .find());
+    await(() ->
+        CommandOutput.withExitCode(
+                TopCommands.index(), List.of("merge", "1", "--data=" + folder.resolve("i")))
+            .contains("was merged with"));
     assertThat(command("m1", "index", "merge", "1")).doesNotContain("kept/key-1");
 
     writeAndReadAll("m3");
@@ -183,11 +180,10 @@ class RolesAndAddressesTest {
     Callable<Double> snapshotCount =
         () -> machines.pages("g1").metric("ninebark_index_snapshots_taken_total");
     double before = snapshotCount.call();
-    await(
-        () -> {
-          writeAndReadAll("g1");
-          return snapshotCount.call() >= before + 2;
-        });
+    await(() -> {
+      writeAndReadAll("g1");
+      return snapshotCount.call() >= before + 2;
+    });
     machines.close();
     var savedKey = Files.readString(folder.resolve("g1/root.key"));
     Folders.delete(folder.resolve("g1"));
@@ -203,11 +199,10 @@ class RolesAndAddressesTest {
         .get("g1")
         .compute(JoinOptions.PEERS_VARIABLE, (_, all) -> all.substring(0, all.lastIndexOf(',')));
     var starts =
-        new FutureTask<Void>(
-            () -> {
-              machines.startTogether(options);
-              return null;
-            });
+        new FutureTask<Void>(() -> {
+          machines.startTogether(options);
+          return null;
+        });
     Thread.ofPlatform().daemon().start(starts);
     await(() -> starts.isDone() || ClusterIdentity.existsIn(folder.resolve("g1")));
     assertThat(
@@ -254,12 +249,11 @@ class RolesAndAddressesTest {
   }
 
   private void awaitDisksInMap(int count) throws Exception {
-    await(
-        () ->
-            machines.pages("a").json("/disks").findValuesAsString("node").stream()
-                    .filter("storage"::equals)
-                    .count()
-                == count);
+    await(() ->
+        machines.pages("a").json("/disks").findValuesAsString("node").stream()
+                .filter("storage"::equals)
+                .count()
+            == count);
   }
 
   private void awaitDisksOfNode(int count) throws Exception {
@@ -287,11 +281,10 @@ class RolesAndAddressesTest {
 
   private void assertLockedOutAfterRemoval(String name) throws Exception {
     machines.stop(name);
-    await(
-        () ->
-            Pattern.compile(name + " (is offline|has not responded)")
-                .matcher(machines.pages("a").json("/status").get("findings").toString())
-                .find());
+    await(() ->
+        Pattern.compile(name + " (is offline|has not responded)")
+            .matcher(machines.pages("a").json("/status").get("findings").toString())
+            .find());
     assertLockedOut(name, () -> command("a", "node", "remove", name));
   }
 

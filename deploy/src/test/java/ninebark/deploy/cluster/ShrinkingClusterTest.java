@@ -244,11 +244,10 @@ class ShrinkingClusterTest {
     ((Logger) LoggerFactory.getLogger(VoterUpkeep.class)).addAppender(log);
     try (var thread = Executors.newSingleThreadExecutor()) {
       var start =
-          thread.submit(
-              () -> {
-                machines.startBoth();
-                return null;
-              });
+          thread.submit(() -> {
+            machines.startBoth();
+            return null;
+          });
       Waiting.await(
           Owner.TIMEOUT,
           () ->

@@ -68,16 +68,14 @@ class SplitIndexTest {
   }
 
   private static void notify(S3Client s3) {
-    s3.putBucketNotificationConfiguration(
-        r ->
-            r.bucket(BUCKET)
-                .notificationConfiguration(
-                    all ->
-                        all.queueConfigurations(
-                            QueueConfiguration.builder()
-                                .queueArn("arn:minio:sqs::receiver:webhook")
-                                .events(Event.S3_OBJECT_CREATED, Event.S3_OBJECT_REMOVED)
-                                .build())));
+    s3.putBucketNotificationConfiguration(r ->
+        r.bucket(BUCKET)
+            .notificationConfiguration(all ->
+                all.queueConfigurations(
+                    QueueConfiguration.builder()
+                        .queueArn("arn:minio:sqs::receiver:webhook")
+                        .events(Event.S3_OBJECT_CREATED, Event.S3_OBJECT_REMOVED)
+                        .build())));
   }
 
   private String[] watch() {

@@ -200,15 +200,14 @@ class ConsoleTest {
                   .contentType("text/html")
                   .metadata(Map.of("note", attack)),
           RequestBody.fromString("<script>window.hacked = 1</script>"));
-      s3.putBucketPolicy(
-          r ->
-              r.bucket("attack")
-                  .policy(
-                      """
-                      {"Version": "2012-10-17", "Statement": {"Effect": "Deny", "Principal": "*",
-                       "Action": "s3:PutObject", "Resource": "arn:aws:s3:::attack/%s"}}\
-                      """
-                          .formatted(attack)));
+      s3.putBucketPolicy(r ->
+          r.bucket("attack")
+              .policy(
+                  """
+                  {"Version": "2012-10-17", "Statement": {"Effect": "Deny", "Principal": "*",
+                   "Action": "s3:PutObject", "Resource": "arn:aws:s3:::attack/%s"}}\
+                  """
+                      .formatted(attack)));
     }
     page.run(
         """
@@ -292,11 +291,10 @@ class ConsoleTest {
               .queueArn("arn:minio:sqs::gone:webhook")
               .events(Event.S3_OBJECT_CREATED)
               .build();
-      s3.putBucketNotificationConfiguration(
-          r ->
-              r.bucket("uploads")
-                  .skipDestinationValidation(true)
-                  .notificationConfiguration(all -> all.queueConfigurations(rule)));
+      s3.putBucketNotificationConfiguration(r ->
+          r.bucket("uploads")
+              .skipDestinationValidation(true)
+              .notificationConfiguration(all -> all.queueConfigurations(rule)));
       s3.putObject(r -> r.bucket("uploads").key("june"), RequestBody.fromString("June"));
     }
     Await.await(

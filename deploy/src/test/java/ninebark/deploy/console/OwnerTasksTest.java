@@ -387,9 +387,9 @@ class OwnerTasksTest {
     var polls =
         crawl(
             """
-        pollsOf(['access/denied', 'overview/slow', ...['objects', 'lifecycle', 'events', 'settings'].map(tab => 'buckets/idle?tab=' + tab),
-          ...[...document.querySelectorAll('.bar nav a')].map(page => page.hash.slice(2))]);
-        """);
+            pollsOf(['access/denied', 'overview/slow', ...['objects', 'lifecycle', 'events', 'settings'].map(tab => 'buckets/idle?tab=' + tab),
+              ...[...document.querySelectorAll('.bar nav a')].map(page => page.hash.slice(2))]);
+            """);
     assertThat(polls)
         .map(JsonNode::stringValue)
         .contains("GET console/ninebark/lifecycle")
@@ -420,10 +420,10 @@ class OwnerTasksTest {
     var result =
         crawl(
             """
-        pressAll([...[...document.querySelectorAll('.bar nav a')].map(page => page.hash.slice(2)),
-          ...document.querySelector('[href="#/access"]') ? ['access/users/%1$s', 'access/groups', 'access/policies'] : [],
-          ...['object=a', 'prefix=folder/', 'tab=lifecycle', 'tab=events', 'tab=settings'].map(view => 'buckets/%1$s?' + view)]);
-        """
+            pressAll([...[...document.querySelectorAll('.bar nav a')].map(page => page.hash.slice(2)),
+              ...document.querySelector('[href="#/access"]') ? ['access/users/%1$s', 'access/groups', 'access/policies'] : [],
+              ...['object=a', 'prefix=folder/', 'tab=lifecycle', 'tab=events', 'tab=settings'].map(view => 'buckets/%1$s?' + view)]);
+            """
                 .formatted(name));
     assertThat(result.get("refused")).isEmpty();
     assertThat(result.get("pressed")).map(JsonNode::stringValue).contains(expected);

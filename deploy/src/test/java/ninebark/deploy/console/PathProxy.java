@@ -12,13 +12,12 @@ final class PathProxy implements AutoCloseable {
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
 
   PathProxy(int s3Port, int adminPort) throws IOException {
-    inBackground(
-        () -> {
-          while (true) {
-            var client = listener.accept();
-            inBackground(() -> forward(client, s3Port, adminPort));
-          }
-        });
+    inBackground(() -> {
+      while (true) {
+        var client = listener.accept();
+        inBackground(() -> forward(client, s3Port, adminPort));
+      }
+    });
   }
 
   String origin() {
@@ -49,14 +48,13 @@ final class PathProxy implements AutoCloseable {
   }
 
   private static void inBackground(Work work) {
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            work.run();
-          } catch (IOException closed) {
-            // One side has closed its socket, which the other side notices by itself.
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        work.run();
+      } catch (IOException closed) {
+        // One side has closed its socket, which the other side notices by itself.
+      }
+    });
   }
 
   @Override

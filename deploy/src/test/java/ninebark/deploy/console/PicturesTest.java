@@ -96,10 +96,8 @@ class PicturesTest {
 
   private void fillBucket(S3Client s3) {
     s3.createBucket(r -> r.bucket(BUCKET));
-    s3.putBucketVersioning(
-        r ->
-            r.bucket(BUCKET)
-                .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
+    s3.putBucketVersioning(r ->
+        r.bucket(BUCKET).versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
     for (var key :
         List.of(
             "albums/cover.jpg",

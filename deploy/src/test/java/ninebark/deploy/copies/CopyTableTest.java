@@ -502,15 +502,14 @@ class CopyTableTest {
 
     var tiers = new StoreTiers(first.data, BOTH_KEYS);
     provider.link.stallAfter(STALL_BYTES);
-    classes.forEach(
-        name ->
-            tiers.succeed(
-                "add",
-                name,
-                "--take-locked",
-                "true",
-                "--to",
-                provider.link.address() + "/tiers/" + name));
+    classes.forEach(name ->
+        tiers.succeed(
+            "add",
+            name,
+            "--take-locked",
+            "true",
+            "--to",
+            provider.link.address() + "/tiers/" + name));
     Await.await(TIMEOUT, provider.link::hasStalled);
     provider.link.cut();
     provider.link.repair();
@@ -521,9 +520,8 @@ class CopyTableTest {
 
     var second = new Site("second", yaml);
     var sources = new ArrayList<>(List.of("--key", key, "--no-backup", "--skip-tier-check"));
-    classes.forEach(
-        name ->
-            sources.add("--tier=%s=%s/tiers/%s".formatted(name, provider.link.address(), name)));
+    classes.forEach(name ->
+        sources.add("--tier=%s=%s/tiers/%s".formatted(name, provider.link.address(), name)));
     assertThat(new StoreTiers(second.data, BOTH_KEYS).recoverStore(sources.toArray(String[]::new)))
         .startsWith("0 ");
     assertThat(before.differences(second.facts(BUCKET)))

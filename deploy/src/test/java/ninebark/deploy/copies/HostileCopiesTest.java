@@ -114,13 +114,12 @@ class HostileCopiesTest {
         --b--\r
         """;
     here.deletePublicAccessBlock(r -> r.bucket(BUCKET));
-    here.putBucketPolicy(
-        r ->
-            r.bucket(BUCKET)
-                .policy(
-                    """
-        {"Statement": {"Effect": "Allow", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::shared/*"}}
-        """));
+    here.putBucketPolicy(r ->
+        r.bucket(BUCKET)
+            .policy(
+                """
+                {"Statement": {"Effect": "Allow", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::shared/*"}}
+                """));
     try (var browser = HttpClient.newHttpClient()) {
       var request =
           HttpRequest.newBuilder(first.endpoint().resolve("/" + BUCKET))

@@ -148,15 +148,14 @@ class ImportCommandTest {
         requests.put("list", () -> s3.listObjectsV2(r -> r.bucket(bucket)));
         requests.put("get", () -> s3.getObjectAsBytes(r -> r.bucket(bucket).key("a")));
         requests.put("delete", () -> s3.deleteObject(r -> r.bucket(bucket).key("a")));
-        requests.forEach(
-            (name, request) -> {
-              try {
-                request.run();
-                allowed.add(bucket + " " + name);
-              } catch (S3Exception refused) {
-                assertThat(refused.statusCode()).isEqualTo(403);
-              }
-            });
+        requests.forEach((name, request) -> {
+          try {
+            request.run();
+            allowed.add(bucket + " " + name);
+          } catch (S3Exception refused) {
+            assertThat(refused.statusCode()).isEqualTo(403);
+          }
+        });
       }
     }
     return allowed;

@@ -87,11 +87,10 @@ class MigrateCommandTest {
     for (var page : before.listObjectVersionsPaginator(r -> r.bucket(bucket))) {
       for (var version : page.versions()) {
         if (bucket.equals("locked")) {
-          before.putObjectLegalHold(
-              r ->
-                  r.bucket(bucket)
-                      .key(version.key())
-                      .legalHold(hold -> hold.status(ObjectLockLegalHoldStatus.OFF)));
+          before.putObjectLegalHold(r ->
+              r.bucket(bucket)
+                  .key(version.key())
+                  .legalHold(hold -> hold.status(ObjectLockLegalHoldStatus.OFF)));
         }
         before.deleteObject(
             r -> r.bucket(bucket).key(version.key()).versionId(version.versionId()));
@@ -131,24 +130,19 @@ class MigrateCommandTest {
     var page = store.listObjectVersions(r -> r.bucket("versions"));
     return Stream.concat(
             page.versions().stream()
-                .map(
-                    each ->
-                        "%s %s %s %s %s"
-                            .formatted(
-                                each.key(),
-                                each.versionId(),
-                                each.eTag(),
-                                each.lastModified(),
-                                each.isLatest())),
+                .map(each ->
+                    "%s %s %s %s %s"
+                        .formatted(
+                            each.key(),
+                            each.versionId(),
+                            each.eTag(),
+                            each.lastModified(),
+                            each.isLatest())),
             page.deleteMarkers().stream()
-                .map(
-                    each ->
-                        "%s %s marker %s %s"
-                            .formatted(
-                                each.key(),
-                                each.versionId(),
-                                each.lastModified(),
-                                each.isLatest())))
+                .map(each ->
+                    "%s %s marker %s %s"
+                        .formatted(
+                            each.key(), each.versionId(), each.lastModified(), each.isLatest())))
         .toList();
   }
 
@@ -158,12 +152,11 @@ class MigrateCommandTest {
     var isCopied = new AtomicBoolean();
     var writer =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  for (int i = 0; !isCopied.get(); i++) {
-                    put("busy", "file-" + i, "content");
-                  }
-                });
+            .start(() -> {
+              for (int i = 0; !isCopied.get(); i++) {
+                put("busy", "file-" + i, "content");
+              }
+            });
     try {
       Await.await(
           Duration.ofMinutes(1), () -> before.listObjectsV2(r -> r.bucket("busy")).keyCount() > 3);
@@ -181,12 +174,11 @@ class MigrateCommandTest {
     before.createBucket(r -> r.bucket("ended").objectLockEnabledForBucket(true));
     before.putObject(r -> r.bucket("ended").key("key"), RequestBody.fromString("text"));
     // Only a second site may set a date in the past.
-    before.putObjectRetention(
-        r ->
-            r.bucket("ended")
-                .key("key")
-                .retention(lock -> lock.mode("COMPLIANCE").retainUntilDate(until))
-                .overrideConfiguration(o -> o.putHeader(ReplicationHeader.NAME, "true")));
+    before.putObjectRetention(r ->
+        r.bucket("ended")
+            .key("key")
+            .retention(lock -> lock.mode("COMPLIANCE").retainUntilDate(until))
+            .overrideConfiguration(o -> o.putHeader(ReplicationHeader.NAME, "true")));
 
     assertThat(migrate()).startsWith("0");
 
@@ -199,10 +191,9 @@ class MigrateCommandTest {
     before.createBucket(r -> r.bucket("locked").objectLockEnabledForBucket(true));
     before.createBucket(r -> r.bucket("versions"));
     put("versions", "key", "without a version id");
-    before.putBucketVersioning(
-        r ->
-            r.bucket("versions")
-                .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
+    before.putBucketVersioning(r ->
+        r.bucket("versions")
+            .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
     for (var key : List.of("key", "a b+c", "x//y", "/\u00fc", "\uffee", "\ud83d\ude00")) {
       put("versions", key, "first");
       before.deleteObject(r -> r.bucket("versions").key(key));
@@ -273,11 +264,9 @@ class MigrateCommandTest {
             () -> write("new", "2"),
             () -> after.deleteObject(r -> r.bucket("bucket").key("deleted")),
             () ->
-                after.deleteObjects(
-                    r ->
-                        r.bucket("bucket")
-                            .delete(
-                                d -> d.objects(ObjectIdentifier.builder().key("deleted").build()))),
+                after.deleteObjects(r ->
+                    r.bucket("bucket")
+                        .delete(d -> d.objects(ObjectIdentifier.builder().key("deleted").build()))),
             () -> after.deleteObjectTagging(r -> r.bucket("bucket").key("tagged")))) {
       assertThatThrownBy(change::run)
           .isInstanceOf(S3Exception.class)
@@ -473,10 +462,9 @@ class MigrateCommandTest {
   @Test
   void read_through_is_refused_for_buckets_with_versioning() {
     before.createBucket(r -> r.bucket("versions"));
-    before.putBucketVersioning(
-        r ->
-            r.bucket("versions")
-                .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
+    before.putBucketVersioning(r ->
+        r.bucket("versions")
+            .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
     assertThat(migrate("--read-through", "--admin", newStore.admin()))
         .startsWith("1 ")
         .contains("bucket versions: has versioning");

@@ -164,19 +164,18 @@ class MoveFromMinioIT {
     var last = new AtomicInteger();
     try (var threads = Executors.newSingleThreadExecutor()) {
       var application =
-          threads.submit(
-              () -> {
-                for (int number = 1; !isStopping.get(); number++) {
-                  var body = RequestBody.fromString(Integer.toString(number));
-                  try {
-                    after.putObject(r -> r.bucket("small").key("00/0"), body);
-                    after.deleteObject(r -> r.bucket("small").key("00/30"));
-                    last.set(number);
-                  } catch (S3Exception beforeTheSwitch) {
-                    assertThat(beforeTheSwitch).hasMessageContaining("ninebark migrate finish");
-                  }
-                }
-              });
+          threads.submit(() -> {
+            for (int number = 1; !isStopping.get(); number++) {
+              var body = RequestBody.fromString(Integer.toString(number));
+              try {
+                after.putObject(r -> r.bucket("small").key("00/0"), body);
+                after.deleteObject(r -> r.bucket("small").key("00/30"));
+                last.set(number);
+              } catch (S3Exception beforeTheSwitch) {
+                assertThat(beforeTheSwitch).hasMessageContaining("ninebark migrate finish");
+              }
+            }
+          });
       try {
         Program.run(migrate(minio, store, "--delete", "--yes"), TIMEOUT);
         assertThat(last).hasValue(0);
@@ -229,11 +228,10 @@ class MoveFromMinioIT {
       for (int each = 0; each < SMALL_OBJECTS; each++) {
         var key = "%02d/%d".formatted(each % 30, each);
         uploads.add(
-            threads.submit(
-                () ->
-                    minio.putObject(
-                        r -> r.bucket("small").key(key).metadata(Map.of("name", key)),
-                        RequestBody.fromString(key.repeat(20)))));
+            threads.submit(() ->
+                minio.putObject(
+                    r -> r.bucket("small").key(key).metadata(Map.of("name", key)),
+                    RequestBody.fromString(key.repeat(20)))));
       }
       for (var upload : uploads) {
         upload.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
@@ -241,10 +239,9 @@ class MoveFromMinioIT {
     }
 
     minio.createBucket(r -> r.bucket("versions"));
-    minio.putBucketVersioning(
-        r ->
-            r.bucket("versions")
-                .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
+    minio.putBucketVersioning(r ->
+        r.bucket("versions")
+            .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
     for (var key : List.of("key", "a b+c%20&=", "\u00fc/\u65e5\u672c", "\ud83d\ude00")) {
       minio.putObject(
           r -> r.bucket("versions").key(key).tagging("a=b&c=d"), RequestBody.fromString("first"));

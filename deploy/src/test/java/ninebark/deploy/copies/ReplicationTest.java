@@ -127,28 +127,25 @@ class ReplicationTest {
   /** Returns all versions of the bucket with what a listing contains. */
   private static List<String> versions(S3Client s3) {
     return s3.listObjectVersionsPaginator(r -> r.bucket(BUCKET)).stream()
-        .flatMap(
-            page ->
-                Stream.concat(
-                    page.versions().stream()
-                        .map(
-                            each ->
-                                "%s %s %s %s %s"
-                                    .formatted(
-                                        each.key(),
-                                        each.lastModified(),
-                                        each.versionId(),
-                                        each.eTag(),
-                                        each.isLatest())),
-                    page.deleteMarkers().stream()
-                        .map(
-                            each ->
-                                "%s %s %s deleted %s"
-                                    .formatted(
-                                        each.key(),
-                                        each.lastModified(),
-                                        each.versionId(),
-                                        each.isLatest()))))
+        .flatMap(page ->
+            Stream.concat(
+                page.versions().stream()
+                    .map(each ->
+                        "%s %s %s %s %s"
+                            .formatted(
+                                each.key(),
+                                each.lastModified(),
+                                each.versionId(),
+                                each.eTag(),
+                                each.isLatest())),
+                page.deleteMarkers().stream()
+                    .map(each ->
+                        "%s %s %s deleted %s"
+                            .formatted(
+                                each.key(),
+                                each.lastModified(),
+                                each.versionId(),
+                                each.isLatest()))))
         .sorted()
         .toList();
   }
@@ -180,13 +177,12 @@ class ReplicationTest {
         source.uploadPart(
             r -> r.bucket(BUCKET).key("parts").uploadId(upload).partNumber(1),
             RequestBody.fromString("one part"));
-    source.completeMultipartUpload(
-        r ->
-            r.bucket(BUCKET)
-                .key("parts")
-                .uploadId(upload)
-                .multipartUpload(
-                    u -> u.parts(CompletedPart.builder().partNumber(1).eTag(part.eTag()).build())));
+    source.completeMultipartUpload(r ->
+        r.bucket(BUCKET)
+            .key("parts")
+            .uploadId(upload)
+            .multipartUpload(
+                u -> u.parts(CompletedPart.builder().partNumber(1).eTag(part.eTag()).build())));
     replicate(first, "start", "--to", toSecond.address().toString());
     Await.await(TIMEOUT, () -> versions(source).equals(versions(target)));
     assertThat(versions(target)).hasSize(2);
@@ -260,16 +256,14 @@ class ReplicationTest {
                 == ReplicationStatus.COMPLETED);
 
     var until = Instant.now().plusSeconds(3_600).truncatedTo(ChronoUnit.SECONDS);
-    source.putObjectTagging(
-        r ->
-            r.bucket(BUCKET)
-                .key("key")
-                .tagging(t -> t.tagSet(Tag.builder().key("c").value("d").build())));
-    source.putObjectRetention(
-        r ->
-            r.bucket(BUCKET)
-                .key("key")
-                .retention(l -> l.mode(ObjectLockRetentionMode.GOVERNANCE).retainUntilDate(until)));
+    source.putObjectTagging(r ->
+        r.bucket(BUCKET)
+            .key("key")
+            .tagging(t -> t.tagSet(Tag.builder().key("c").value("d").build())));
+    source.putObjectRetention(r ->
+        r.bucket(BUCKET)
+            .key("key")
+            .retention(l -> l.mode(ObjectLockRetentionMode.GOVERNANCE).retainUntilDate(until)));
     Await.await(
         TIMEOUT,
         () ->
@@ -298,11 +292,10 @@ class ReplicationTest {
         TIMEOUT,
         () ->
             source
-                    .headObject(
-                        r ->
-                            r.bucket(BUCKET)
-                                .key("secret")
-                                .overrideConfiguration(ReplicationTest::addKey))
+                    .headObject(r ->
+                        r.bucket(BUCKET)
+                            .key("secret")
+                            .overrideConfiguration(ReplicationTest::addKey))
                     .replicationStatus()
                 == ReplicationStatus.FAILED);
     Await.await(
@@ -322,11 +315,10 @@ class ReplicationTest {
     assertThat(printed).containsPattern("^(0 OK|3 WARNING):");
     return printed
         .lines()
-        .filter(
-            line ->
-                line.startsWith("WARNING ")
-                    && !line.contains("the replicas of the index are in only 1 AZ")
-                    && !line.contains("the index has fewer than three replicas"))
+        .filter(line ->
+            line.startsWith("WARNING ")
+                && !line.contains("the replicas of the index are in only 1 AZ")
+                && !line.contains("the index has fewer than three replicas"))
         .toList();
   }
 
@@ -334,12 +326,8 @@ class ReplicationTest {
     var retention = ObjectLockRetention.builder();
     until.ifPresent(
         time -> retention.mode(ObjectLockRetentionMode.GOVERNANCE).retainUntilDate(time));
-    s3.putObjectRetention(
-        r ->
-            r.bucket(BUCKET)
-                .key("key")
-                .retention(retention.build())
-                .bypassGovernanceRetention(true));
+    s3.putObjectRetention(r ->
+        r.bucket(BUCKET).key("key").retention(retention.build()).bypassGovernanceRetention(true));
   }
 
   private static HeadObjectResponse head(S3Client s3, String key) {
@@ -384,12 +372,11 @@ class ReplicationTest {
       target.putObjectLegalHold(r -> r.bucket(BUCKET).key(key).legalHold(h -> h.status("ON")));
     }
 
-    source.putObjectRetention(
-        r ->
-            r.bucket(BUCKET)
-                .key("key")
-                .retention(
-                    l -> l.mode("GOVERNANCE").retainUntilDate(Instant.now().plusSeconds(3_600))));
+    source.putObjectRetention(r ->
+        r.bucket(BUCKET)
+            .key("key")
+            .retention(
+                l -> l.mode("GOVERNANCE").retainUntilDate(Instant.now().plusSeconds(3_600))));
     var held = head(source, "held").versionId();
     source.deleteObject(r -> r.bucket(BUCKET).key("held").versionId(held));
     put(source, "key", "later");
@@ -408,9 +395,8 @@ class ReplicationTest {
   void a_new_bucket_is_not_replicated_into_one_with_the_settings_of_a_deleted_one()
       throws Exception {
     target.createBucket(r -> r.bucket("again"));
-    target.putBucketTagging(
-        r ->
-            r.bucket("again").tagging(t -> t.tagSet(Tag.builder().key("of").value("old").build())));
+    target.putBucketTagging(r ->
+        r.bucket("again").tagging(t -> t.tagSet(Tag.builder().key("of").value("old").build())));
     source.createBucket(r -> r.bucket(BUCKET));
     replicate(first, "start", "--to", toSecond.address().toString());
 
@@ -670,12 +656,11 @@ class ReplicationTest {
           TIMEOUT,
           () ->
               events.stream()
-                  .anyMatch(
-                      event ->
-                          event.contains("Replication:OperationFailedReplication")
-                              && event.contains("secret")
-                              && event.contains("SSE-C")
-                              && event.contains("failureReason")));
+                  .anyMatch(event ->
+                      event.contains("Replication:OperationFailedReplication")
+                          && event.contains("secret")
+                          && event.contains("SSE-C")
+                          && event.contains("failureReason")));
     } finally {
       receiver.stop(0);
     }
@@ -691,10 +676,9 @@ class ReplicationTest {
         r ->
             r.bucket(BUCKET)
                 .key("key")
-                .overrideConfiguration(
-                    more ->
-                        more.putHeader("x-amz-ninebark-version-id", "0".repeat(31) + "1")
-                            .putHeader("x-amz-ninebark-last-modified", "2099-01-01T00:00:00Z")),
+                .overrideConfiguration(more ->
+                    more.putHeader("x-amz-ninebark-version-id", "0".repeat(31) + "1")
+                        .putHeader("x-amz-ninebark-last-modified", "2099-01-01T00:00:00Z")),
         RequestBody.fromString("old"));
     put(source, "key", "new");
 
@@ -721,11 +705,10 @@ class ReplicationTest {
     Await.await(TIMEOUT, () -> !hasTag(target, "cost"));
     assertThat(replicate(first, "stop")).contains("is no longer replicated");
     assertThat(replicate(first, "stop")).contains("No bucket is replicated");
-    source.putObjectTagging(
-        r ->
-            r.bucket(BUCKET)
-                .key("key")
-                .tagging(t -> t.tagSet(Tag.builder().key("a").value("b").build())));
+    source.putObjectTagging(r ->
+        r.bucket(BUCKET)
+            .key("key")
+            .tagging(t -> t.tagSet(Tag.builder().key("a").value("b").build())));
     replicate(first, "start", "--to", toSecond.address().toString());
     Await.await(
         TIMEOUT,
@@ -843,16 +826,14 @@ class ReplicationTest {
   }
 
   private void blockPublicAccess(String bucket) {
-    source.putPublicAccessBlock(
-        r ->
-            r.bucket(bucket)
-                .publicAccessBlockConfiguration(
-                    block ->
-                        block
-                            .blockPublicAcls(true)
-                            .ignorePublicAcls(true)
-                            .blockPublicPolicy(true)
-                            .restrictPublicBuckets(true)));
+    source.putPublicAccessBlock(r ->
+        r.bucket(bucket)
+            .publicAccessBlockConfiguration(block ->
+                block
+                    .blockPublicAcls(true)
+                    .ignorePublicAcls(true)
+                    .blockPublicPolicy(true)
+                    .restrictPublicBuckets(true)));
   }
 
   private static int anonymousListing(TestStore store, String bucket) throws IOException {

@@ -261,11 +261,10 @@ class SiteRepairTest {
             .queueArn("arn:minio:sqs::thumbnails:webhook")
             .eventsWithStrings("s3:ObjectRemoved:*")
             .build();
-    first.s3.putBucketNotificationConfiguration(
-        r ->
-            r.bucket(BUCKET)
-                .skipDestinationValidation(true)
-                .notificationConfiguration(all -> all.queueConfigurations(rule)));
+    first.s3.putBucketNotificationConfiguration(r ->
+        r.bucket(BUCKET)
+            .skipDestinationValidation(true)
+            .notificationConfiguration(all -> all.queueConfigurations(rule)));
 
     first.awaitStatus(reason);
     first.s3.putBucketNotificationConfiguration(
@@ -316,11 +315,8 @@ class SiteRepairTest {
     second.s3.putObjectLockConfiguration(
         r -> r.bucket(BUCKET).objectLockConfiguration(c -> c.objectLockEnabled("Enabled")));
     var until = Instant.now().plus(Duration.ofDays(1));
-    second.s3.putObjectRetention(
-        r ->
-            r.bucket(BUCKET)
-                .key("kept")
-                .retention(l -> l.mode("GOVERNANCE").retainUntilDate(until)));
+    second.s3.putObjectRetention(r ->
+        r.bucket(BUCKET).key("kept").retention(l -> l.mode("GOVERNANCE").retainUntilDate(until)));
 
     first.s3.deleteObject(r -> r.bucket(BUCKET).key("kept").versionId(kept));
 

@@ -189,11 +189,9 @@ class DamageMatrixTest {
     return OUTCOMES
         .lines()
         .map(line -> line.split(" +"))
-        .flatMap(
-            line ->
-                IntStream.range(0, damages.size())
-                    .mapToObj(
-                        i -> Arguments.of(Kind.valueOf(line[0]), damages.get(i), line[1 + i])));
+        .flatMap(line ->
+            IntStream.range(0, damages.size())
+                .mapToObj(i -> Arguments.of(Kind.valueOf(line[0]), damages.get(i), line[1 + i])));
   }
 
   @ParameterizedTest(name = "{0} {1}: {2}")

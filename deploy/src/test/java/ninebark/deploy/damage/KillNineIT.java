@@ -127,17 +127,16 @@ class KillNineIT {
     try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var keys : ledger) {
         var choices = random.split();
-        writers.execute(
-            () -> {
-              while (!dead.get()) {
-                var expected = keys.get(choices.nextInt(keys.size()));
-                if (write(s3, expected, choices)) {
-                  count.incrementAndGet();
-                } else {
-                  return;
-                }
-              }
-            });
+        writers.execute(() -> {
+          while (!dead.get()) {
+            var expected = keys.get(choices.nextInt(keys.size()));
+            if (write(s3, expected, choices)) {
+              count.incrementAndGet();
+            } else {
+              return;
+            }
+          }
+        });
       }
       // The caller checks the count. The store is killed in any case, which ends the writers.
       var _ = Waiting.holdsWithin(TIMEOUT, () -> count.get() >= enough);

@@ -116,11 +116,10 @@ class LostDisksTest {
   }
 
   private void readAll(S3Client s3) {
-    objects.forEach(
-        (key, body) ->
-            assertThat(s3.getObjectAsBytes(r -> r.bucket("kept").key(key)).asByteArray())
-                .describedAs(key)
-                .isEqualTo(body));
+    objects.forEach((key, body) ->
+        assertThat(s3.getObjectAsBytes(r -> r.bucket("kept").key(key)).asByteArray())
+            .describedAs(key)
+            .isEqualTo(body));
   }
 
   /** Flips one bit per 16 KiB, in headers, blocks and checksums. */

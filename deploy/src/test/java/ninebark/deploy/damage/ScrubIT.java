@@ -54,11 +54,10 @@ class ScrubIT {
   }
 
   private void readAll(S3Client s3) {
-    objects.forEach(
-        (key, body) ->
-            assertThat(s3.getObjectAsBytes(r -> r.bucket("kept").key(key)).asByteArray())
-                .describedAs(key)
-                .isEqualTo(body));
+    objects.forEach((key, body) ->
+        assertThat(s3.getObjectAsBytes(r -> r.bucket("kept").key(key)).asByteArray())
+            .describedAs(key)
+            .isEqualTo(body));
   }
 
   /** Part of a container in which a bit is flipped. */

@@ -139,11 +139,10 @@ class ChangingDrivesIT {
   /** Returns the drives, other than that of the data folder, that have a base of the index. */
   private List<Path> mirrors() {
     return drives.subList(0, drives.size() - 1).stream()
-        .filter(
-            drive ->
-                Stream.ofNullable(visible(drive).resolve("index-mirror").toFile().list())
-                    .flatMap(Stream::of)
-                    .anyMatch(name -> name.matches("base-\\d+")))
+        .filter(drive ->
+            Stream.ofNullable(visible(drive).resolve("index-mirror").toFile().list())
+                .flatMap(Stream::of)
+                .anyMatch(name -> name.matches("base-\\d+")))
         .toList();
   }
 }

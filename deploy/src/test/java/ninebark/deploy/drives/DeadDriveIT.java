@@ -210,11 +210,10 @@ class DeadDriveIT {
   private static Path awaitDriveWith(String subfolder, String prefix) throws Exception {
     awaitPage("/status", status -> status.path("health").asString().equalsIgnoreCase("ok"));
     return drives.stream()
-        .filter(
-            drive -> {
-              var names = drive.resolve(subfolder).toFile().list((_, n) -> n.startsWith(prefix));
-              return names != null && names.length > 0;
-            })
+        .filter(drive -> {
+          var names = drive.resolve(subfolder).toFile().list((_, n) -> n.startsWith(prefix));
+          return names != null && names.length > 0;
+        })
         .findFirst()
         .orElseThrow();
   }

@@ -58,11 +58,10 @@ class GrowIT {
   }
 
   private void readAll(S3Client s3) {
-    objects.forEach(
-        (key, number) ->
-            assertThat(s3.getObjectAsBytes(r -> r.bucket("kept").key(key)).asByteArray())
-                .describedAs(key)
-                .isEqualTo(body(number)));
+    objects.forEach((key, number) ->
+        assertThat(s3.getObjectAsBytes(r -> r.bucket("kept").key(key)).asByteArray())
+            .describedAs(key)
+            .isEqualTo(body(number)));
   }
 
   private static String command(StoreProcess store, int exit, String... arguments)
@@ -186,16 +185,15 @@ class GrowIT {
     var failure = new ArrayList<Throwable>();
     var thread =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  try (var s3 = store.client()) {
-                    while (!stop.get()) {
-                      put(s3, next++);
-                    }
-                  } catch (RuntimeException refused) {
-                    failure.add(refused);
-                  }
-                });
+            .start(() -> {
+              try (var s3 = store.client()) {
+                while (!stop.get()) {
+                  put(s3, next++);
+                }
+              } catch (RuntimeException refused) {
+                failure.add(refused);
+              }
+            });
     return () -> {
       stop.set(true);
       thread.join();

@@ -96,13 +96,12 @@ class GrowingServerIT {
         var stop = new AtomicBoolean();
         var load =
             Thread.ofPlatform()
-                .start(
-                    () -> {
-                      while (!stop.get()) {
-                        put(s3);
-                        Pace.pause(PACE);
-                      }
-                    });
+                .start(() -> {
+                  while (!stop.get()) {
+                    put(s3);
+                    Pace.pause(PACE);
+                  }
+                });
         for (var drive : drives.subList(first, count)) {
           exchange(store, drive);
           assertThat(ReplaceDiskIT.replace(store.pages(), drive))
@@ -115,11 +114,10 @@ class GrowingServerIT {
         if (count > 4) {
           Await.await(TIMEOUT, () -> store.metric("ninebark_reencoding_bytes_total") > 0);
         }
-        objects.forEach(
-            (key, number) ->
-                assertThat(s3.getObjectAsBytes(r -> r.bucket(BUCKET).key(key)).asByteArray())
-                    .describedAs(key)
-                    .isEqualTo(body(number)));
+        objects.forEach((key, number) ->
+            assertThat(s3.getObjectAsBytes(r -> r.bucket(BUCKET).key(key)).asByteArray())
+                .describedAs(key)
+                .isEqualTo(body(number)));
         var after = s3.headObject(r -> r.bucket(BUCKET).key("object-0"));
         assertThat(after.eTag()).isEqualTo(before.eTag());
         assertThat(after.lastModified()).isEqualTo(before.lastModified());

@@ -59,11 +59,10 @@ class PlanCommandTest {
     var expected =
         EXAMPLE
             .matcher(page)
-            .replaceAll(
-                example ->
-                    Matcher.quoteReplacement(
-                        "```\n$ ninebark %s\n%s```"
-                            .formatted(example.group(1), output(example.group(1), false))));
+            .replaceAll(example ->
+                Matcher.quoteReplacement(
+                    "```\n$ ninebark %s\n%s```"
+                        .formatted(example.group(1), output(example.group(1), false))));
     if (System.getProperty("ninebark.reference", "").equals("write")) {
       Files.writeString(PAGE, expected);
     }

@@ -108,16 +108,12 @@ public final class HardwareSimulation {
           sectors.corruptionRate * group.drives.size() * group.objects.size(),
           state::corruptSector);
     }
-    groupsByDrive.forEach(
-        (drive, struck) ->
-            repeat(
-                drive.failureRate,
-                () ->
-                    destroy(
-                        List.of(drive),
-                        struck,
-                        false,
-                        rebuild.meanTime * random.nextExponential())));
+    groupsByDrive.forEach((drive, struck) ->
+        repeat(
+            drive.failureRate,
+            () ->
+                destroy(
+                    List.of(drive), struck, false, rebuild.meanTime * random.nextExponential())));
     disasters.forEach(this::schedule);
   }
 

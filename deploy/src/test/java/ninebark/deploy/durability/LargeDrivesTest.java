@@ -55,15 +55,10 @@ class LargeDrivesTest {
 
   private static List<DiskLocation> disks(int count, DeviceClass kind, int terabytes) {
     return IntStream.range(0, count)
-        .mapToObj(
-            i ->
-                new DiskLocation(
-                        new DiskId(new UUID(0, i)),
-                        "node-" + i % 4,
-                        "node-" + i % 4,
-                        "az-" + i % 4,
-                        1)
-                    .withDrive(new Drive("", "", "/dev/d" + i, "", kind, terabytes * TB)))
+        .mapToObj(i ->
+            new DiskLocation(
+                    new DiskId(new UUID(0, i)), "node-" + i % 4, "node-" + i % 4, "az-" + i % 4, 1)
+                .withDrive(new Drive("", "", "/dev/d" + i, "", kind, terabytes * TB)))
         .toList();
   }
 

@@ -222,31 +222,31 @@ class SimulatedStoresTest {
   @CsvSource(
       textBlock =
           """
-      g,                false, 50,  0.01,   1
-      6,                false, 50,  0.0001, 1
-      11,               false, 100, 0.0001, 1
-      11,               false, 100, 0.05,   1.2
-      1111,             false, 300, 0.0001, 1
-      11111111,         false, 400, 0.02,   1.2
-      1111111111111111, false, 400, 0.0001, 1
-      33,               false, 100, 0.0001, 1
-      222,              false, 400, 0.0001, 1
-      4211,             false, 300, 0.01,   1.2
-      222,              true,  100, 0.02,   1.3
-      4444,             true,  100, 0.01,   1.3
-      2111111,          true,  250, 0.0001, 1.3
-      511,              true,  50,  0.0001, 1.3
-      g 4 4,            false, 100, 0.0001, 1.3
-      4 4 4,            false, 100, 0.05,   1.3
-      4 4 4 4,          false, 100, 0.01,   1.3
-      2 2 2 2 2 2 2 2,  false, 200, 0.0001, 1.5
-      11 11 11,         false, 500, 0.0001, 1
-      1111 11 11,       false, 500, 0.0001, 1
-      22 22 22,         false, 500, 0.0001, 1
-      22 22 22,         true,  200, 0.01,   1.3
-      1111 4 4,         true,  100, 0.0001, 1.3
-      111111 22 31,     true,  200, 0.0001, 1.5
-      """)
+          g,                false, 50,  0.01,   1
+          6,                false, 50,  0.0001, 1
+          11,               false, 100, 0.0001, 1
+          11,               false, 100, 0.05,   1.2
+          1111,             false, 300, 0.0001, 1
+          11111111,         false, 400, 0.02,   1.2
+          1111111111111111, false, 400, 0.0001, 1
+          33,               false, 100, 0.0001, 1
+          222,              false, 400, 0.0001, 1
+          4211,             false, 300, 0.01,   1.2
+          222,              true,  100, 0.02,   1.3
+          4444,             true,  100, 0.01,   1.3
+          2111111,          true,  250, 0.0001, 1.3
+          511,              true,  50,  0.0001, 1.3
+          g 4 4,            false, 100, 0.0001, 1.3
+          4 4 4,            false, 100, 0.05,   1.3
+          4 4 4 4,          false, 100, 0.01,   1.3
+          2 2 2 2 2 2 2 2,  false, 200, 0.0001, 1.5
+          11 11 11,         false, 500, 0.0001, 1
+          1111 11 11,       false, 500, 0.0001, 1
+          22 22 22,         false, 500, 0.0001, 1
+          22 22 22,         true,  200, 0.01,   1.3
+          1111 4 4,         true,  100, 0.0001, 1.3
+          111111 22 31,     true,  200, 0.0001, 1.5
+          """)
   void the_live_figures_agree_with_the_simulation(
       String layout, boolean isOld, int afr, double corruptionRate, double caution)
       throws Exception {
@@ -297,10 +297,8 @@ class SimulatedStoresTest {
     plan.standard()
         .map()
         .disks()
-        .forEach(
-            disk ->
-                hardware.put(
-                    disk.disk(), simulated(disk.disk().toString(), disk.node(), disk.az())));
+        .forEach(disk ->
+            hardware.put(disk.disk(), simulated(disk.disk().toString(), disk.node(), disk.az())));
     assertCautious(
         "plan of " + nodes + " x " + drives,
         rate(plan.durability().nines().value()),

@@ -106,9 +106,8 @@ class KernelLimitsIT {
   }
 
   private void checkObjects(S3Client s3) {
-    sizes.forEach(
-        (number, size) ->
-            assertThat(s3.getObjectAsBytes(r -> r.bucket("site").key("k" + number)).asByteArray())
-                .isEqualTo(Bodies.of(number, size)));
+    sizes.forEach((number, size) ->
+        assertThat(s3.getObjectAsBytes(r -> r.bucket("site").key("k" + number)).asByteArray())
+            .isEqualTo(Bodies.of(number, size)));
   }
 }

@@ -53,9 +53,8 @@ final class Plan {
   static Fault elsewhere(Fault missed, List<Fault> recorded) {
     return recorded.reversed().stream()
         .filter(one -> one.subject().equals(missed.subject()))
-        .map(
-            one ->
-                new Fault(one.layout(), one.phase(), missed.errno(), missed.extent(), one.kind()))
+        .map(one ->
+            new Fault(one.layout(), one.phase(), missed.errno(), missed.extent(), one.kind()))
         .filter(one -> !one.equals(missed))
         .findFirst()
         .orElse(missed);

@@ -68,17 +68,16 @@ final class Server implements ServerLoop.Listener {
     thread =
         Thread.ofPlatform()
             .daemon()
-            .start(
-                () -> {
-                  Journal.continueAs(config.data().getParent().getFileName().toString());
-                  try {
-                    loop.run(this);
-                  } catch (Exception refused) {
-                    failure = Optional.of(Failures.describe(refused));
-                    Journal.note("has not started: " + refused);
-                  }
-                  store = Optional.empty();
-                });
+            .start(() -> {
+              Journal.continueAs(config.data().getParent().getFileName().toString());
+              try {
+                loop.run(this);
+              } catch (Exception refused) {
+                failure = Optional.of(Failures.describe(refused));
+                Journal.note("has not started: " + refused);
+              }
+              store = Optional.empty();
+            });
   }
 
   private void exit(int code) {
@@ -150,16 +149,15 @@ final class Server implements ServerLoop.Listener {
 
   /** Sends an S3 request, whose path may have a query. */
   Reply s3(String method, String path, byte[] body) {
-    return send(
-        running ->
-            KEY.request(
-                "s3",
-                method,
-                URI.create("http://" + HostPort.format(running.address()) + path),
-                method.equals("POST")
-                    ? Headers.builder().add("content-md5", base64(Bodies.md5(body))).build()
-                    : Headers.EMPTY,
-                body));
+    return send(running ->
+        KEY.request(
+            "s3",
+            method,
+            URI.create("http://" + HostPort.format(running.address()) + path),
+            method.equals("POST")
+                ? Headers.builder().add("content-md5", base64(Bodies.md5(body))).build()
+                : Headers.EMPTY,
+            body));
   }
 
   private static String base64(String hex) {
@@ -167,18 +165,17 @@ final class Server implements ServerLoop.Listener {
   }
 
   Reply admin(String method, String path) {
-    return send(
-        running -> {
-          var admin = URI.create("http://" + HostPort.format(running.adminAddress()));
-          var headers = Headers.builder();
-          if (method.equals("POST")) {
-            var live = AdminPages.at(admin.getAuthority()).page("/health/live");
-            var process = live.headers().firstValue(AdminServer.PROCESS_HEADER).orElse("");
-            headers.add(AdminAuthorizer.COMMAND_HEADER, process + "." + UUID.randomUUID());
-          }
-          return KEY.request(
-              AdminAuthorizer.SERVICE, method, admin.resolve(path), headers.build(), new byte[0]);
-        });
+    return send(running -> {
+      var admin = URI.create("http://" + HostPort.format(running.adminAddress()));
+      var headers = Headers.builder();
+      if (method.equals("POST")) {
+        var live = AdminPages.at(admin.getAuthority()).page("/health/live");
+        var process = live.headers().firstValue(AdminServer.PROCESS_HEADER).orElse("");
+        headers.add(AdminAuthorizer.COMMAND_HEADER, process + "." + UUID.randomUUID());
+      }
+      return KEY.request(
+          AdminAuthorizer.SERVICE, method, admin.resolve(path), headers.build(), new byte[0]);
+    });
   }
 
   private interface Request {

@@ -110,11 +110,10 @@ final class Site implements AutoCloseable {
 
   Optional<Path> driveWithMirror() {
     return drives().stream()
-        .filter(
-            drive ->
-                Stream.ofNullable(drive.resolve("index-mirror").toFile().list())
-                    .flatMap(Stream::of)
-                    .anyMatch(name -> name.startsWith("log-")))
+        .filter(drive ->
+            Stream.ofNullable(drive.resolve("index-mirror").toFile().list())
+                .flatMap(Stream::of)
+                .anyMatch(name -> name.startsWith("log-")))
         .findFirst();
   }
 
@@ -271,12 +270,11 @@ final class Site implements AutoCloseable {
           .as("the index, which no shortage may make outdated")
           .isEqualTo(keptIndex);
     }
-    objects.forEach(
-        (number, size) -> {
-          var reply = server().s3("GET", "/site/" + number, new byte[0]);
-          assertThat(reply.status()).as("object %d: %s", number, reply).isEqualTo(200);
-          assertThat(Arrays.equals(reply.body(), Bodies.of(number, size))).isTrue();
-        });
+    objects.forEach((number, size) -> {
+      var reply = server().s3("GET", "/site/" + number, new byte[0]);
+      assertThat(reply.status()).as("object %d: %s", number, reply).isEqualTo(200);
+      assertThat(Arrays.equals(reply.body(), Bodies.of(number, size))).isTrue();
+    });
     for (int number : deleted) {
       assertThat(server().s3("GET", "/site/" + number, new byte[0]).status()).isEqualTo(404);
     }

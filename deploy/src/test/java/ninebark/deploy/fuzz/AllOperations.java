@@ -62,12 +62,11 @@ final class AllOperations {
       }
     }
     new TreeMap<>(store.parts().endpoints())
-        .forEach(
-            (path, endpoint) ->
-                added.add(
-                    endpoint.isPost()
-                        ? "POST " + path + "\n" + ADMIN + "\n> {}"
-                        : "GET " + path + "\n" + ADMIN));
+        .forEach((path, endpoint) ->
+            added.add(
+                endpoint.isPost()
+                    ? "POST " + path + "\n" + ADMIN + "\n> {}"
+                    : "GET " + path + "\n" + ADMIN));
     added.forEach(text -> all.add(new RequestText(text)));
     return all;
   }

@@ -58,20 +58,19 @@ record Flood(FuzzedStore store) {
       try {
         for (var request : hostile) {
           var bytes = request.bytes(Instant.now());
-          threads.execute(
-              () -> {
-                while (!isOver.get()) {
-                  try {
-                    if (RequestText.status(request.send(port, bytes)) % 503 == 0) {
-                      // The senders share the processors with the server.
-                      Pace.pause(Duration.ofMillis(200));
-                    }
-                    answered.incrementAndGet();
-                  } catch (UncheckedIOException _) {
-                    // A hostile request may wait for its turns for longer than its sender does.
-                  }
+          threads.execute(() -> {
+            while (!isOver.get()) {
+              try {
+                if (RequestText.status(request.send(port, bytes)) % 503 == 0) {
+                  // The senders share the processors with the server.
+                  Pace.pause(Duration.ofMillis(200));
                 }
-              });
+                answered.incrementAndGet();
+              } catch (UncheckedIOException _) {
+                // A hostile request may wait for its turns for longer than its sender does.
+              }
+            }
+          });
         }
         for (int i = 0; i < (isLongForm ? 200 : 20); i++) {
           long start = System.nanoTime();

@@ -45,19 +45,17 @@ final class ProbingLoader extends InstrumentingLoader {
     var files = ClassFile.of();
     return files.transformClass(
         files.parse(original),
-        ClassTransform.transformingMethodBodies(
-            (code, element) -> {
-              if (element instanceof InvokeInstruction call) {
-                probeOf(call)
-                    .ifPresent(
-                        probe -> {
-                          var last = call.typeSymbol().parameterList().getLast();
-                          (last.isPrimitive() ? code.dup2() : code.dup())
-                              .invokestatic(PROBES, probe, MethodTypeDesc.of(CD_void, last));
-                        });
-              }
-              code.with(element);
-            }));
+        ClassTransform.transformingMethodBodies((code, element) -> {
+          if (element instanceof InvokeInstruction call) {
+            probeOf(call)
+                .ifPresent(probe -> {
+                  var last = call.typeSymbol().parameterList().getLast();
+                  (last.isPrimitive() ? code.dup2() : code.dup())
+                      .invokestatic(PROBES, probe, MethodTypeDesc.of(CD_void, last));
+                });
+          }
+          code.with(element);
+        }));
   }
 
   private static Optional<String> probeOf(InvokeInstruction call) {

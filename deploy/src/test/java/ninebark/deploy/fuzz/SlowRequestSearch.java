@@ -153,12 +153,11 @@ public final class SlowRequestSearch implements Callable<List<String>> {
     try (var started = new FuzzedStore(data)) {
       store = started;
       var operations = AllOperations.of(store.store());
-      operations.forEach(
-          each ->
-              NAMED_VALUE
-                  .matcher(each.text())
-                  .results()
-                  .forEach(found -> usualValues.putIfAbsent(found.group(1), found.group(2))));
+      operations.forEach(each ->
+          NAMED_VALUE
+              .matcher(each.text())
+              .results()
+              .forEach(found -> usualValues.putIfAbsent(found.group(1), found.group(2))));
       for (var operation : operations) {
         var match = selected.matcher(operation.text());
         if (runsPerValue > 0 && match.find()) {
@@ -278,12 +277,11 @@ public final class SlowRequestSearch implements Callable<List<String>> {
   /** Returns the numbers of characters after which a parser may begin to read something else. */
   private static List<Integer> boundaries(String value) {
     return IntStream.rangeClosed(0, value.length())
-        .filter(
-            at ->
-                at == 0
-                    || at == value.length()
-                    || !Character.isLetterOrDigit(value.charAt(at - 1))
-                    || !Character.isLetterOrDigit(value.charAt(at)))
+        .filter(at ->
+            at == 0
+                || at == value.length()
+                || !Character.isLetterOrDigit(value.charAt(at - 1))
+                || !Character.isLetterOrDigit(value.charAt(at)))
         .boxed()
         .toList();
   }

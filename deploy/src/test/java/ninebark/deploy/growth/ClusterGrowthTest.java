@@ -26,15 +26,11 @@ class ClusterGrowthTest {
     var large = steps(type, SMALL * FACTOR);
 
     assertThat(small.values()).isNotEmpty().allMatch(count -> count > SMALL);
-    SoftAssertions.assertSoftly(
-        all ->
-            small.forEach(
-                (work, count) -> {
-                  System.out.printf("%s: %,d and %,d steps%n", work, count, large.get(work));
-                  all.assertThat((double) large.get(work) / count)
-                      .as(work)
-                      .isLessThan(FACTOR * TOLERANCE);
-                }));
+    SoftAssertions.assertSoftly(all ->
+        small.forEach((work, count) -> {
+          System.out.printf("%s: %,d and %,d steps%n", work, count, large.get(work));
+          all.assertThat((double) large.get(work) / count).as(work).isLessThan(FACTOR * TOLERANCE);
+        }));
   }
 
   @SuppressWarnings("unchecked")

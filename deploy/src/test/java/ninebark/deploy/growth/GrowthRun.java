@@ -121,7 +121,8 @@ public final class GrowthRun implements Callable<Findings> {
   private static final String RULES =
       """
       <LifecycleConfiguration><Rule><ID>old</ID><Status>Enabled</Status><Filter/>
-      <Expiration><Days>100000</Days></Expiration></Rule></LifecycleConfiguration>""";
+      <Expiration><Days>100000</Days></Expiration></Rule></LifecycleConfiguration>\
+      """;
 
   /** The threads that run beside the turns, and count only where they are the subject. */
   static final Predicate<String> UNSCHEDULED =
@@ -173,12 +174,11 @@ public final class GrowthRun implements Callable<Findings> {
     stripes =
         AgedStore.fill(
             config.data(), config, BUCKET, data, (long) INLINE_OBJECTS * size, CONTAINERS * size);
-    Probes.replaceDisks(
-        opened -> {
-          realDisks = (Disks) opened;
-          disks = Optional.of(new ComputedDisks(stripes, realDisks, SMALLEST_FILL * size));
-          return disks.get();
-        });
+    Probes.replaceDisks(opened -> {
+      realDisks = (Disks) opened;
+      disks = Optional.of(new ComputedDisks(stripes, realDisks, SMALLEST_FILL * size));
+      return disks.get();
+    });
     add(Store.class, "start", count(() -> start(config)));
     try {
       measureFirstPasses();
@@ -515,12 +515,11 @@ public final class GrowthRun implements Callable<Findings> {
     var before = total(threads);
     action.run();
     var counts = total(threads).minus(before);
-    rounds.forEach(
-        (worker, count) -> {
-          if (worker.status().roundCount() > count) {
-            measuredWorkers.add(worker.name());
-          }
-        });
+    rounds.forEach((worker, count) -> {
+      if (worker.status().roundCount() > count) {
+        measuredWorkers.add(worker.name());
+      }
+    });
     return counts;
   }
 

@@ -173,14 +173,13 @@ final class PackingCluster implements DiskTasks, AutoCloseable {
   private static List<PlacementGroup> groups(
       List<DiskLocation> places, Scheme scheme, int firstId) {
     return IntStream.range(0, places.size())
-        .mapToObj(
-            group ->
-                new PlacementGroup(
-                    new GroupId(firstId + group),
-                    scheme,
-                    IntStream.range(0, scheme.n())
-                        .mapToObj(shard -> places.get((37 * group + shard) % places.size()).disk())
-                        .toList()))
+        .mapToObj(group ->
+            new PlacementGroup(
+                new GroupId(firstId + group),
+                scheme,
+                IntStream.range(0, scheme.n())
+                    .mapToObj(shard -> places.get((37 * group + shard) % places.size()).disk())
+                    .toList()))
         .toList();
   }
 

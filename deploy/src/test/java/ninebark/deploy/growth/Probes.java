@@ -84,17 +84,16 @@ public final class Probes {
     return ACCOUNTS.entrySet().stream()
         .filter(entry -> threads.test(entry.getKey()))
         .map(Map.Entry::getValue)
-        .map(
-            each ->
-                new Counts(
-                    each.steps.sum(),
-                    each.rows.sum(),
-                    each.fileBytes.sum(),
-                    0,
-                    0,
-                    0,
-                    each.deletedRows.sum(),
-                    each.heapBytes.sum()))
+        .map(each ->
+            new Counts(
+                each.steps.sum(),
+                each.rows.sum(),
+                each.fileBytes.sum(),
+                0,
+                0,
+                0,
+                each.deletedRows.sum(),
+                each.heapBytes.sum()))
         .reduce(Counts.NONE, Counts::plus);
   }
 

@@ -98,11 +98,10 @@ final class ShapedBucket {
                       new BucketName("bucket-" + ++serial), bucket.owner(), bucket.region()));
       case USERS ->
           IntStream.range(0, more)
-              .forEach(
-                  _ ->
-                      send(
-                          "POST /\nservice: iam\ncontent-type: application/x-www-form-urlencoded\n> Action=CreateUser&UserName=user-"
-                              + ++serial));
+              .forEach(_ ->
+                  send(
+                      "POST /\nservice: iam\ncontent-type: application/x-www-form-urlencoded\n> Action=CreateUser&UserName=user-"
+                          + ++serial));
       case TAGS, RULES -> {
         // They are part of the settings.
       }

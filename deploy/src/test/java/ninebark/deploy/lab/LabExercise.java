@@ -78,11 +78,8 @@ final class LabExercise {
     computed.put(
         step,
         Arrays.stream(results)
-            .map(
-                one ->
-                    one instanceof Number value
-                        ? Figures.number(value.doubleValue())
-                        : one.toString())
+            .map(one ->
+                one instanceof Number value ? Figures.number(value.doubleValue()) : one.toString())
             .flatMap(text -> numbers(text).stream())
             .toList());
   }

@@ -62,34 +62,31 @@ class CompressionTest {
 
   private void verifyAll(S3Client s3) {
     var random = new SplittableRandom(9);
-    objects.forEach(
-        (key, bytes) -> {
-          var got = s3.getObjectAsBytes(r -> r.bucket(BUCKET).key(key));
-          assertThat(got.asByteArray()).as(key).isEqualTo(bytes);
-          assertThat(got.response().contentLength()).isEqualTo(bytes.length);
-          if (!got.response().eTag().contains("-")) {
-            assertThat(got.response().eTag()).isEqualTo('"' + Bodies.md5(bytes) + '"');
-          }
-          for (int round = 0; round < 5; round++) {
-            int from = random.nextInt(bytes.length);
-            int to = Math.min(bytes.length, from + 1 + random.nextInt(300_000));
-            var range = "bytes=" + from + "-" + (to - 1);
-            assertThat(
-                    s3.getObjectAsBytes(r -> r.bucket(BUCKET).key(key).range(range)).asByteArray())
-                .as("%s of %s", range, key)
-                .isEqualTo(Arrays.copyOfRange(bytes, from, to));
-          }
-        });
+    objects.forEach((key, bytes) -> {
+      var got = s3.getObjectAsBytes(r -> r.bucket(BUCKET).key(key));
+      assertThat(got.asByteArray()).as(key).isEqualTo(bytes);
+      assertThat(got.response().contentLength()).isEqualTo(bytes.length);
+      if (!got.response().eTag().contains("-")) {
+        assertThat(got.response().eTag()).isEqualTo('"' + Bodies.md5(bytes) + '"');
+      }
+      for (int round = 0; round < 5; round++) {
+        int from = random.nextInt(bytes.length);
+        int to = Math.min(bytes.length, from + 1 + random.nextInt(300_000));
+        var range = "bytes=" + from + "-" + (to - 1);
+        assertThat(s3.getObjectAsBytes(r -> r.bucket(BUCKET).key(key).range(range)).asByteArray())
+            .as("%s of %s", range, key)
+            .isEqualTo(Arrays.copyOfRange(bytes, from, to));
+      }
+    });
   }
 
   private void copy(S3Client s3, String from, String to, StorageClass storageClass) {
-    s3.copyObject(
-        r ->
-            r.sourceBucket(BUCKET)
-                .sourceKey(from)
-                .destinationBucket(BUCKET)
-                .destinationKey(to)
-                .storageClass(storageClass));
+    s3.copyObject(r ->
+        r.sourceBucket(BUCKET)
+            .sourceKey(from)
+            .destinationBucket(BUCKET)
+            .destinationKey(to)
+            .storageClass(storageClass));
     objects.put(to, objects.get(from));
   }
 

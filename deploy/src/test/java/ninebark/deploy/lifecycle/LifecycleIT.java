@@ -90,36 +90,31 @@ class LifecycleIT {
       held =
           s3.putObject(r -> r.bucket("versions").key("tmp/held"), RequestBody.fromString("held"))
               .versionId();
-      s3.putObjectLegalHold(
-          r ->
-              r.bucket("versions")
-                  .key("tmp/held")
-                  .legalHold(hold -> hold.status(ObjectLockLegalHoldStatus.ON)));
+      s3.putObjectLegalHold(r ->
+          r.bucket("versions")
+              .key("tmp/held")
+              .legalHold(hold -> hold.status(ObjectLockLegalHoldStatus.ON)));
       s3.createMultipartUpload(r -> r.bucket("plain").key("tmp/never"));
       s3.createMultipartUpload(r -> r.bucket("plain").key("kept/perhaps"));
-      s3.putBucketLifecycleConfiguration(
-          r ->
-              r.bucket("plain")
-                  .lifecycleConfiguration(
-                      all ->
-                          all.rules(
-                              rule("away", "tmp/")
-                                  .expiration(e -> e.days(1))
-                                  .abortIncompleteMultipartUpload(a -> a.daysAfterInitiation(1))
-                                  .build())));
-      s3.putBucketLifecycleConfiguration(
-          r ->
-              r.bucket("versions")
-                  .lifecycleConfiguration(
-                      all ->
-                          all.rules(
-                              rule("away", "tmp/").expiration(e -> e.days(1)).build(),
-                              rule("for good", "tmp/")
-                                  .noncurrentVersionExpiration(n -> n.noncurrentDays(1))
-                                  .build(),
-                              rule("markers", "")
-                                  .expiration(e -> e.expiredObjectDeleteMarker(true))
-                                  .build())));
+      s3.putBucketLifecycleConfiguration(r ->
+          r.bucket("plain")
+              .lifecycleConfiguration(all ->
+                  all.rules(
+                      rule("away", "tmp/")
+                          .expiration(e -> e.days(1))
+                          .abortIncompleteMultipartUpload(a -> a.daysAfterInitiation(1))
+                          .build())));
+      s3.putBucketLifecycleConfiguration(r ->
+          r.bucket("versions")
+              .lifecycleConfiguration(all ->
+                  all.rules(
+                      rule("away", "tmp/").expiration(e -> e.days(1)).build(),
+                      rule("for good", "tmp/")
+                          .noncurrentVersionExpiration(n -> n.noncurrentDays(1))
+                          .build(),
+                      rule("markers", "")
+                          .expiration(e -> e.expiredObjectDeleteMarker(true))
+                          .build())));
       Await.await(TIMEOUT, () -> store.metric("ninebark_lifecycle_actions_total") >= 40);
       store.kill();
     }

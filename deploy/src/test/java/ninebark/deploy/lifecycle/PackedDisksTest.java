@@ -134,10 +134,10 @@ class PackedDisksTest {
     var config =
         NO_GRACE
             + """
-        disk: {capacity-bytes: 32 MiB, reserve-bytes: 2 MiB}
-        classes: {STANDARD: {scheme: "RS(2,2)", survives-disks-count: 2}}
-        topology: {az-count: 4, disks-per-az-count: %d}
-        """;
+            disk: {capacity-bytes: 32 MiB, reserve-bytes: 2 MiB}
+            classes: {STANDARD: {scheme: "RS(2,2)", survives-disks-count: 2}}
+            topology: {az-count: 4, disks-per-az-count: %d}
+            """;
     try (var store = start(config.formatted(1));
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
@@ -204,10 +204,10 @@ class PackedDisksTest {
     var config =
         disks(8)
             + """
-        disk: {capacity-bytes: %d MiB, reserve-bytes: 2 MiB}
-        lifecycle: {day-length: 1 s}
-        classes: {STANDARD: {scheme: "RS(6,2)", survives-disks-count: 2, survives-azs-count: 0}}
-        """
+            disk: {capacity-bytes: %d MiB, reserve-bytes: 2 MiB}
+            lifecycle: {day-length: 1 s}
+            classes: {STANDARD: {scheme: "RS(6,2)", survives-disks-count: 2, survives-azs-count: 0}}
+            """
                 .formatted(Integer.getInteger("ninebark.disk-mib", Soak.choose(24, 40)));
     var random = new Random(1);
     try (var store = start(config);
@@ -237,10 +237,10 @@ class PackedDisksTest {
         disks(8)
             + NO_GRACE
             + """
-        disk: {capacity-bytes: 32 MiB, reserve-bytes: 0}
-        lifecycle: {day-length: 10 min}
-        classes: {STANDARD: {scheme: "RS(6,2)", survives-disks-count: 2, survives-azs-count: 0}}
-        """;
+            disk: {capacity-bytes: 32 MiB, reserve-bytes: 0}
+            lifecycle: {day-length: 10 min}
+            classes: {STANDARD: {scheme: "RS(6,2)", survives-disks-count: 2, survives-azs-count: 0}}
+            """;
     try (var store = start(config);
         var s3 = store.clientWithoutRetries()) {
       s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));

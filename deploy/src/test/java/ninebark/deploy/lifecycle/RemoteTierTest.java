@@ -271,13 +271,12 @@ class RemoteTierTest {
   @Test
   void a_copy_in_a_local_class_keeps_its_data_on_the_disks() throws Exception {
     put("local", "STANDARD");
-    s3.copyObject(
-        r ->
-            r.sourceBucket(BUCKET)
-                .sourceKey("local")
-                .destinationBucket(BUCKET)
-                .destinationKey("remote")
-                .storageClass("GLACIER_IR"));
+    s3.copyObject(r ->
+        r.sourceBucket(BUCKET)
+            .sourceKey("local")
+            .destinationBucket(BUCKET)
+            .destinationKey("remote")
+            .storageClass("GLACIER_IR"));
     tiers.succeed("add", "GLACIER_IR", "--to", url);
     // The first manifest starts the bucket's change feed, which would cancel a running re-encoding.
     Waiting.await(
@@ -285,13 +284,12 @@ class RemoteTierTest {
         () -> stored().stream().anyMatch(object -> object.key().startsWith("manifests/")));
     assertThat(store.reencode("GLACIER_IR").required("failedVersions").asLong()).isZero();
     tiers.await("waitingBytes", 0);
-    s3.copyObject(
-        r ->
-            r.sourceBucket(BUCKET)
-                .sourceKey("remote")
-                .destinationBucket(BUCKET)
-                .destinationKey("back")
-                .storageClass("STANDARD"));
+    s3.copyObject(r ->
+        r.sourceBucket(BUCKET)
+            .sourceKey("remote")
+            .destinationBucket(BUCKET)
+            .destinationKey("back")
+            .storageClass("STANDARD"));
     link.cut();
     assertHas("local", "local");
     assertHas("back", "local");
@@ -312,11 +310,9 @@ class RemoteTierTest {
             Optional.empty(),
             Optional.empty(),
             Optional.of(true));
-    assertThatThrownBy(
-            () ->
-                new AdminClient(URI.create("http://" + store.admin()), Optional.empty(), () -> root)
-                    .sendSecrets(
-                        "/tiers/add", Map.of(), AdminJson.write(settings), StoreTiers.TIMEOUT))
+    assertThatThrownBy(() ->
+            new AdminClient(URI.create("http://" + store.admin()), Optional.empty(), () -> root)
+                .sendSecrets("/tiers/add", Map.of(), AdminJson.write(settings), StoreTiers.TIMEOUT))
         .hasMessageContaining("no access key may");
     offload();
     s3.putObject(
@@ -357,11 +353,10 @@ class RemoteTierTest {
     assertThat(tiers.run("add", "OTHER", "--to", url)).startsWith("1 ").contains("another tier");
     stored().stream()
         .filter(pack -> pack.size() > LENGTH)
-        .forEach(
-            pack ->
-                atProvider.putObject(
-                    r -> r.bucket(cold).key(pack.key()),
-                    RequestBody.fromBytes(new byte[pack.size().intValue()])));
+        .forEach(pack ->
+            atProvider.putObject(
+                r -> r.bucket(cold).key(pack.key()),
+                RequestBody.fromBytes(new byte[pack.size().intValue()])));
     stop();
     start("first", YAML);
 
@@ -407,12 +402,11 @@ class RemoteTierTest {
     offload("one");
     stored().stream()
         .filter(pack -> pack.size() > LENGTH)
-        .forEach(
-            pack -> {
-              var planted = RequestBody.fromBytes(new byte[pack.size().intValue()]);
-              atProvider.putObject(r -> r.bucket(cold).key(pack.key()), planted);
-              atProvider.deleteObject(r -> r.bucket(cold).key(pack.key()));
-            });
+        .forEach(pack -> {
+          var planted = RequestBody.fromBytes(new byte[pack.size().intValue()]);
+          atProvider.putObject(r -> r.bucket(cold).key(pack.key()), planted);
+          atProvider.deleteObject(r -> r.bucket(cold).key(pack.key()));
+        });
     atProvider.putObject(r -> r.bucket(cold).key("packs/0\u0001"), RequestBody.fromString("x"));
     assertHas("one", "one");
     assertThat(tiers.run("check", "COLD", "--all"))

@@ -71,12 +71,11 @@ class SpaceComesBackIT {
                   .has("unfinished uploads", 6)
                   .has("deleted", 0));
 
-      s3.copyObject(
-          r ->
-              r.sourceBucket("plain")
-                  .sourceKey("large")
-                  .destinationBucket("plain")
-                  .destinationKey("copy"));
+      s3.copyObject(r ->
+          r.sourceBucket("plain")
+              .sourceKey("large")
+              .destinationBucket("plain")
+              .destinationKey("copy"));
       await(
           store,
           parts ->
@@ -110,10 +109,8 @@ class SpaceComesBackIT {
       for (var bucket : List.of("plain", "versions")) {
         s3.listObjectVersions(r -> r.bucket(bucket))
             .versions()
-            .forEach(
-                one ->
-                    s3.deleteObject(
-                        r -> r.bucket(bucket).key(one.key()).versionId(one.versionId())));
+            .forEach(one ->
+                s3.deleteObject(r -> r.bucket(bucket).key(one.key()).versionId(one.versionId())));
         s3.deleteBucket(r -> r.bucket(bucket));
       }
       await(store, SpaceComesBackIT::assertEmpty);
@@ -140,12 +137,11 @@ class SpaceComesBackIT {
     s3.putBucketVersioning(
         r -> r.bucket("versions").versioningConfiguration(v -> v.status("Enabled")));
     IntStream.range(0, 16)
-        .forEach(
-            number -> {
-              put(s3, "versions", "k" + number / 2, 1 << 20);
-              put(s3, "plain", "small" + number, 128 << 10);
-              put(s3, "plain", "tiny" + number, 2_000);
-            });
+        .forEach(number -> {
+          put(s3, "versions", "k" + number / 2, 1 << 20);
+          put(s3, "plain", "small" + number, 128 << 10);
+          put(s3, "plain", "tiny" + number, 2_000);
+        });
     put(s3, "plain", "large", 20 << 20);
     PartUpload.put(s3, "plain", "parts", Stream.of(Bodies.of(1, 6 << 20), Bodies.of(2, 6 << 20)));
     var upload = s3.createMultipartUpload(r -> r.bucket("plain").key("never")).uploadId();

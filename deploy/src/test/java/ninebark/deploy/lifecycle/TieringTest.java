@@ -89,28 +89,24 @@ class TieringTest {
       assertThat(head.archiveStatus()).isNull();
       assertThat(get(s3, "large")).isEqualTo(bytes);
 
-      s3.putBucketIntelligentTieringConfiguration(
-          r ->
-              r.bucket(BUCKET)
-                  .id("cold")
-                  .intelligentTieringConfiguration(
-                      c ->
-                          c.id("cold")
-                              .status(IntelligentTieringStatus.ENABLED)
-                              .tierings(
-                                  Tiering.builder()
-                                      .accessTier(IntelligentTieringAccessTier.ARCHIVE_ACCESS)
-                                      .days(90)
-                                      .build())));
+      s3.putBucketIntelligentTieringConfiguration(r ->
+          r.bucket(BUCKET)
+              .id("cold")
+              .intelligentTieringConfiguration(c ->
+                  c.id("cold")
+                      .status(IntelligentTieringStatus.ENABLED)
+                      .tierings(
+                          Tiering.builder()
+                              .accessTier(IntelligentTieringAccessTier.ARCHIVE_ACCESS)
+                              .days(90)
+                              .build())));
       Await.await(TIMEOUT, () -> head(s3, "large").archiveStatus() == ArchiveStatus.ARCHIVE_ACCESS);
       assertThatThrownBy(() -> get(s3, "large"))
           .isInstanceOfSatisfying(
               InvalidObjectStateException.class,
               refused -> assertThat(refused.accessTierAsString()).isEqualTo("ARCHIVE_ACCESS"));
-      assertThatThrownBy(
-              () ->
-                  s3.restoreObject(
-                      r -> r.bucket(BUCKET).key("large").restoreRequest(w -> w.days(1))))
+      assertThatThrownBy(() ->
+              s3.restoreObject(r -> r.bucket(BUCKET).key("large").restoreRequest(w -> w.days(1))))
           .isInstanceOfSatisfying(
               S3Exception.class, refused -> assertThat(refused.statusCode()).isEqualTo(400));
       long before = moves(store);

@@ -77,14 +77,12 @@ class TransitionIT {
         put(s3, "cool/" + seed, seed);
         seeds.put("cool/" + seed, seed);
       }
-      s3.putBucketLifecycleConfiguration(
-          r ->
-              r.bucket("tiers")
-                  .lifecycleConfiguration(
-                      all ->
-                          all.rules(
-                              rule("cool/", TransitionStorageClass.GLACIER_IR),
-                              rule("ice/", TransitionStorageClass.GLACIER))));
+      s3.putBucketLifecycleConfiguration(r ->
+          r.bucket("tiers")
+              .lifecycleConfiguration(all ->
+                  all.rules(
+                      rule("cool/", TransitionStorageClass.GLACIER_IR),
+                      rule("ice/", TransitionStorageClass.GLACIER))));
       Await.await(TIMEOUT, () -> store.metric("ninebark_lifecycle_actions_total") >= 5);
       store.kill();
     }
@@ -106,11 +104,10 @@ class TransitionIT {
             }
             default -> {
               if (seeds.containsKey(key)) {
-                s3.putObjectTagging(
-                    r ->
-                        r.bucket("tiers")
-                            .key(key)
-                            .tagging(t -> t.tagSet(Tag.builder().key("a").value("b").build())));
+                s3.putObjectTagging(r ->
+                    r.bucket("tiers")
+                        .key(key)
+                        .tagging(t -> t.tagSet(Tag.builder().key("a").value("b").build())));
               }
             }
           }
@@ -192,12 +189,11 @@ class TransitionIT {
         var s3 = store.client()) {
       assertThatThrownBy(() -> s3.getObjectAsBytes(r -> r.bucket("tiers").key("ice")))
           .isInstanceOf(InvalidObjectStateException.class);
-      s3.restoreObject(
-          r ->
-              r.bucket("tiers")
-                  .key("ice")
-                  .restoreRequest(
-                      wish -> wish.days(9).glacierJobParameters(job -> job.tier(Tier.EXPEDITED))));
+      s3.restoreObject(r ->
+          r.bucket("tiers")
+              .key("ice")
+              .restoreRequest(
+                  wish -> wish.days(9).glacierJobParameters(job -> job.tier(Tier.EXPEDITED))));
       assertThat(s3.getObjectAsBytes(r -> r.bucket("tiers").key("ice")).asByteArray())
           .isEqualTo(body(3));
     }

@@ -148,29 +148,23 @@ class WrongClocksTest {
   private static String fill(S3Client s3) {
     s3.createBucket(r -> r.bucket("expiring"));
     put(s3, "expiring", "kept");
-    s3.putBucketLifecycleConfiguration(
-        r ->
-            r.bucket("expiring")
-                .lifecycleConfiguration(
-                    all ->
-                        all.rules(
-                            rule("kept").expiration(after -> after.days(KEPT_DAYS)).build(),
-                            rule("short").expiration(after -> after.days(1)).build(),
-                            rule("sweep")
-                                .expiration(at -> at.date(Instant.parse("2020-01-01T00:00:00Z")))
-                                .build())));
+    s3.putBucketLifecycleConfiguration(r ->
+        r.bucket("expiring")
+            .lifecycleConfiguration(all ->
+                all.rules(
+                    rule("kept").expiration(after -> after.days(KEPT_DAYS)).build(),
+                    rule("short").expiration(after -> after.days(1)).build(),
+                    rule("sweep")
+                        .expiration(at -> at.date(Instant.parse("2020-01-01T00:00:00Z")))
+                        .build())));
     s3.createBucket(r -> r.bucket("locked").objectLockEnabledForBucket(true));
-    s3.putObjectLockConfiguration(
-        r ->
-            r.bucket("locked")
-                .objectLockConfiguration(
-                    lock ->
-                        lock.objectLockEnabled("Enabled")
-                            .rule(
-                                rule ->
-                                    rule.defaultRetention(
-                                        kept ->
-                                            kept.mode("COMPLIANCE").days((int) LOCK.toDays())))));
+    s3.putObjectLockConfiguration(r ->
+        r.bucket("locked")
+            .objectLockConfiguration(lock ->
+                lock.objectLockEnabled("Enabled")
+                    .rule(rule ->
+                        rule.defaultRetention(
+                            kept -> kept.mode("COMPLIANCE").days((int) LOCK.toDays())))));
     put(s3, "locked", "another");
     return put(s3, "locked", "backup");
   }

@@ -209,13 +209,12 @@ class AbuseIT {
           random.nextBytes(bytes);
           var key = "k" + length;
           timed(() -> s3.putObject(r -> r.bucket(bucket).key(key), RequestBody.fromBytes(bytes)));
-          timed(
-              () -> {
-                var read = s3.getObjectAsBytes(r -> r.bucket(bucket).key(key)).asByteArray();
-                if (!Arrays.equals(read, bytes)) {
-                  failures.add("wrong data for " + key);
-                }
-              });
+          timed(() -> {
+            var read = s3.getObjectAsBytes(r -> r.bucket(bucket).key(key)).asByteArray();
+            if (!Arrays.equals(read, bytes)) {
+              failures.add("wrong data for " + key);
+            }
+          });
         }
         timed(() -> s3.listObjectsV2(r -> r.bucket(bucket)));
       }
@@ -323,11 +322,10 @@ class AbuseIT {
           links.presignPutObject(
               r -> r.signatureDuration(day).putObjectRequest(o -> o.bucket("abuse").key("slow")));
       var complete =
-          links.presignCompleteMultipartUpload(
-              r ->
-                  r.signatureDuration(day)
-                      .completeMultipartUploadRequest(
-                          o -> o.bucket("abuse").key("k").uploadId("a".repeat(32))));
+          links.presignCompleteMultipartUpload(r ->
+              r.signatureDuration(day)
+                  .completeMultipartUploadRequest(
+                      o -> o.bucket("abuse").key("k").uploadId("a".repeat(32))));
       var upload = request("PUT", put.url(), "Content-Length: 400000\r\n");
       return List.of(
           new Kind(

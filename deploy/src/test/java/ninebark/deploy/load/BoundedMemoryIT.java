@@ -214,17 +214,15 @@ class BoundedMemoryIT {
 
   private static URL putLink(S3Presigner links, String key) {
     return links
-        .presignPutObject(
-            wish ->
-                wish.signatureDuration(VALIDITY).putObjectRequest(r -> r.bucket("large").key(key)))
+        .presignPutObject(wish ->
+            wish.signatureDuration(VALIDITY).putObjectRequest(r -> r.bucket("large").key(key)))
         .url();
   }
 
   private static URL getLink(S3Presigner links, String key) {
     return links
-        .presignGetObject(
-            wish ->
-                wish.signatureDuration(VALIDITY).getObjectRequest(r -> r.bucket("large").key(key)))
+        .presignGetObject(wish ->
+            wish.signatureDuration(VALIDITY).getObjectRequest(r -> r.bucket("large").key(key)))
         .url();
   }
 
@@ -240,11 +238,10 @@ class BoundedMemoryIT {
     var requests = new ArrayList<Callable<Boolean>>();
     for (int i = 0; i < SMALL_OBJECTS; i++) {
       var key = "small/" + i;
-      requests.add(
-          () ->
-              s3.putObject(r -> r.bucket("large").key(key), RequestBody.fromString(key))
-                  .sdkHttpResponse()
-                  .isSuccessful());
+      requests.add(() ->
+          s3.putObject(r -> r.bucket("large").key(key), RequestBody.fromString(key))
+              .sdkHttpResponse()
+              .isSuccessful());
     }
     return requests;
   }

@@ -322,20 +322,18 @@ class EnduranceIT {
             Sample::liveHeapMib,
             "garbage MiB",
             Sample::garbageMib);
-    assertSoftly(
-        softly ->
-            resources.forEach(
-                (name, resource) -> {
-                  var early = sorted(samples.subList(QUARTER_COUNT, 2 * QUARTER_COUNT), resource);
-                  var late = sorted(samples.subList(3 * QUARTER_COUNT, SAMPLE_COUNT), resource);
-                  System.out.printf("%s: %s, then %s%n", name, early, late);
-                  // Pools and buffers come and go, so the usual value must stay near the earlier
-                  // peak.
-                  softly
-                      .assertThat(late.get(QUARTER_COUNT / 2))
-                      .as(name)
-                      .isLessThanOrEqualTo(early.getLast() * 105 / 100);
-                }));
+    assertSoftly(softly ->
+        resources.forEach((name, resource) -> {
+          var early = sorted(samples.subList(QUARTER_COUNT, 2 * QUARTER_COUNT), resource);
+          var late = sorted(samples.subList(3 * QUARTER_COUNT, SAMPLE_COUNT), resource);
+          System.out.printf("%s: %s, then %s%n", name, early, late);
+          // Pools and buffers come and go, so the usual value must stay near the earlier
+          // peak.
+          softly
+              .assertThat(late.get(QUARTER_COUNT / 2))
+              .as(name)
+              .isLessThanOrEqualTo(early.getLast() * 105 / 100);
+        }));
   }
 
   /** Requires that the run has had its intended load, which a starved client would not produce. */

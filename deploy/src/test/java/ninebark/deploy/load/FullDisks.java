@@ -53,10 +53,10 @@ final class FullDisks {
   /** Returns the store's settings. The reserve is as negligible as on a real drive. */
   String config() {
     return """
-        disks: %s
-        disk: {capacity-bytes: %d MiB, reserve-bytes: 1 MiB}
-        classes: {STANDARD: {scheme: "RS(4,2)", survives-disks-count: 2, survives-azs-count: 0}}
-        """
+    disks: %s
+    disk: {capacity-bytes: %d MiB, reserve-bytes: 1 MiB}
+    classes: {STANDARD: {scheme: "RS(4,2)", survives-disks-count: 2, survives-azs-count: 0}}
+    """
         .formatted(disks, DISK_MIB);
   }
 

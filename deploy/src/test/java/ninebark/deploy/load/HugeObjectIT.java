@@ -212,11 +212,10 @@ class HugeObjectIT {
 
   private void besideWrites(S3Client other, String name, Step step) throws Exception {
     var task =
-        new FutureTask<>(
-            () -> {
-              step.run();
-              return name;
-            });
+        new FutureTask<>(() -> {
+          step.run();
+          return name;
+        });
     long stepBegan = System.nanoTime();
     Thread.ofPlatform().daemon().start(task);
     long slowest = 0;
@@ -240,19 +239,17 @@ class HugeObjectIT {
   private void complete(S3Client s3) {
     var parts =
         IntStream.rangeClosed(1, PARTS)
-            .mapToObj(
-                number ->
-                    CompletedPart.builder()
-                        .partNumber(number)
-                        .eTag(HugeObject.PART_ETAG.value())
-                        .build())
+            .mapToObj(number ->
+                CompletedPart.builder()
+                    .partNumber(number)
+                    .eTag(HugeObject.PART_ETAG.value())
+                    .build())
             .toList();
-    s3.completeMultipartUpload(
-        r ->
-            r.bucket(BUCKET)
-                .key(KEY)
-                .uploadId(HugeObject.UPLOAD.value())
-                .multipartUpload(all -> all.parts(parts)));
+    s3.completeMultipartUpload(r ->
+        r.bucket(BUCKET)
+            .key(KEY)
+            .uploadId(HugeObject.UPLOAD.value())
+            .multipartUpload(all -> all.parts(parts)));
     assertThat(s3.headObject(r -> r.bucket(BUCKET).key(KEY)).contentLength())
         .isEqualTo(PARTS * partBytes);
   }
@@ -262,10 +259,8 @@ class HugeObjectIT {
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var link =
           links
-              .presignGetObject(
-                  wish ->
-                      wish.signatureDuration(TIMEOUT)
-                          .getObjectRequest(r -> r.bucket(BUCKET).key(KEY)))
+              .presignGetObject(wish ->
+                  wish.signatureDuration(TIMEOUT).getObjectRequest(r -> r.bucket(BUCKET).key(KEY)))
               .url();
       var begun = new CountDownLatch(readerCount);
       var readers = new ArrayList<Callable<Boolean>>();

@@ -67,10 +67,9 @@ class RetryStormIT {
       s3.putObject(r -> r.bucket("busy").key("k"), RequestBody.fromBytes(Bodies.of(1, BYTES)));
       var link =
           links
-              .presignGetObject(
-                  wish ->
-                      wish.signatureDuration(Duration.ofHours(1))
-                          .getObjectRequest(r -> r.bucket("busy").key("k")))
+              .presignGetObject(wish ->
+                  wish.signatureDuration(Duration.ofHours(1))
+                      .getObjectRequest(r -> r.bucket("busy").key("k")))
               .url();
       long interval = (long) (nanosPerDownload(link) / LOAD);
       var _ =

@@ -33,12 +33,11 @@ class GaugeTableTest {
     var isDone = new AtomicBoolean();
     var replacing =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  while (!isDone.get()) {
-                    table.replace(Map.of(labels, 1.0));
-                  }
-                });
+            .start(() -> {
+              while (!isDone.get()) {
+                table.replace(Map.of(labels, 1.0));
+              }
+            });
     try {
       for (int i = 0; i < SCRAPES; i++) {
         assertThat(meters.scrape()).containsOnlyOnce("table{row=\"a\"} 1.0");

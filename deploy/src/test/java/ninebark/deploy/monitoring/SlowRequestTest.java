@@ -152,12 +152,11 @@ class SlowRequestTest {
       assertThat(spans)
           .filteredOn(span -> span.getName().equals("syncing a shard"))
           .hasSizeGreaterThanOrEqualTo(8)
-          .allSatisfy(
-              span -> {
-                assertThat(span.getParentSpanId()).isEqualTo(request.getSpanId());
-                assertThat(span.getStartTimeUnixNano())
-                    .isBetween(request.getStartTimeUnixNano(), request.getEndTimeUnixNano());
-              });
+          .allSatisfy(span -> {
+            assertThat(span.getParentSpanId()).isEqualTo(request.getSpanId());
+            assertThat(span.getStartTimeUnixNano())
+                .isBetween(request.getStartTimeUnixNano(), request.getEndTimeUnixNano());
+          });
     }
   }
 }

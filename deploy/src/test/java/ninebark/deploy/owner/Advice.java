@@ -82,10 +82,9 @@ record Advice(Rack rack, Changes changes, Contents contents) {
 
   private List<Volume> deadDrives(String name, Status status) {
     return status.disks().stream()
-        .filter(
-            disk ->
-                disk.id().startsWith(name)
-                    || disk.folder().toString().equals(name.replaceFirst("^[^/]*:", "")))
+        .filter(disk ->
+            disk.id().startsWith(name)
+                || disk.folder().toString().equals(name.replaceFirst("^[^/]*:", "")))
         .flatMap(disk -> rack.volumesWithShards().stream().filter(disk::isOn))
         .filter(drive -> !rack.works(drive))
         .toList();

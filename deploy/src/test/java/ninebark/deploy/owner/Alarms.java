@@ -109,10 +109,9 @@ record Alarms(Rack rack, Contents contents, Random random) {
           assertThat(rack.statusAt(computer).findings())
               .as("false alarms at %s", computer)
               .extracting(Finding::what)
-              .noneMatch(
-                  what ->
-                      what.matches(
-                          ".*(unreadable|being restored|uploads to|any one machine may fail).*"));
+              .noneMatch(what ->
+                  what.matches(
+                      ".*(unreadable|being restored|uploads to|any one machine may fail).*"));
         }
         Pace.pause(Duration.ofSeconds(1));
       }

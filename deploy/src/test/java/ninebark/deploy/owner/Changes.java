@@ -214,10 +214,9 @@ final class Changes {
                 .readTree(rack.insist("/scrub", ""))
                 .required("disks")
                 .valueStream()
-                .allMatch(
-                    disk ->
-                        disk.required("done").asBoolean()
-                            && !Instant.parse(disk.required("finish").asString()).isBefore(began)));
+                .allMatch(disk ->
+                    disk.required("done").asBoolean()
+                        && !Instant.parse(disk.required("finish").asString()).isBefore(began)));
   }
 
   void giveUp(Volume drive) throws Exception {

@@ -218,10 +218,9 @@ final class History {
           return isDrained
               && warnings.isEmpty()
               && drives.stream()
-                  .allMatch(
-                      drive ->
-                          rack.works(drive)
-                              && status.disks().stream().anyMatch(disk -> disk.isOn(drive)))
+                  .allMatch(drive ->
+                      rack.works(drive)
+                          && status.disks().stream().anyMatch(disk -> disk.isOn(drive)))
               && status.disks().stream().allMatch(disk -> drives.stream().anyMatch(disk::isOn))
               && rack.computers.stream().allMatch(one -> one.clockError.isZero());
         });

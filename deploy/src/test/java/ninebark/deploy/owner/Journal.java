@@ -37,9 +37,8 @@ public final class Journal extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
   public static void note(String text) {
     Optional.ofNullable(AUTHOR.get())
-        .ifPresent(
-            author ->
-                author.log.printf("%tT %s: %s%n", System.currentTimeMillis(), author.name, text));
+        .ifPresent(author ->
+            author.log.printf("%tT %s: %s%n", System.currentTimeMillis(), author.name, text));
   }
 
   @Override

@@ -106,11 +106,10 @@ record Promise(
         services.stream()
             .filter(Service::isRunning)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new AssertionError(
-                        "nothing starts without the drives that may fail: "
-                            + services.stream().flatMap(one -> one.failure().stream()).toList()));
+            .orElseThrow(() ->
+                new AssertionError(
+                    "nothing starts without the drives that may fail: "
+                        + services.stream().flatMap(one -> one.failure().stream()).toList()));
     if (acceptsWrites) {
       contents.upload(gateway);
     }

@@ -120,11 +120,9 @@ record Script(long seed, Layout layout, int driveCount, List<Step> steps) {
         layout,
         random.nextInt(2, isCluster ? 5 : 8),
         acts.stream()
-            .map(
-                act ->
-                    new Step(
-                        act,
-                        random.nextInt(STEPS_PER_FILL) == 0 ? Mishap.FULL : pick(random, mishaps)))
+            .map(act ->
+                new Step(
+                    act, random.nextInt(STEPS_PER_FILL) == 0 ? Mishap.FULL : pick(random, mishaps)))
             .toList());
   }
 

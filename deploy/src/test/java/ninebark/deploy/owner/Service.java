@@ -123,10 +123,9 @@ final class Service {
         () -> "the start of " + computer,
         () -> {
           failure()
-              .ifPresent(
-                  cause -> {
-                    throw new AssertionError(computer + " does not start: " + cause, cause);
-                  });
+              .ifPresent(cause -> {
+                throw new AssertionError(computer + " does not start: " + cause, cause);
+              });
           return running;
         });
   }

@@ -120,12 +120,11 @@ public record Status(JsonNode json) {
   List<Disk> disks() {
     return json.required("disks")
         .valueStream()
-        .map(
-            disk ->
-                new Disk(
-                    disk.required("disk").asString(),
-                    Path.of(disk.requiredAt("/drive/folder").asString()),
-                    disk.required("state").asString().equalsIgnoreCase("offline")))
+        .map(disk ->
+            new Disk(
+                disk.required("disk").asString(),
+                Path.of(disk.requiredAt("/drive/folder").asString()),
+                disk.required("state").asString().equalsIgnoreCase("offline")))
         .toList();
   }
 

@@ -92,15 +92,8 @@ class ChartValuesTest {
             "--az=$(ZONE)",
             "minDomains: 3",
             "- topologyKey: kubernetes.io/hostname");
-    assertThatThrownBy(
-            () ->
-                run(
-                    "helm",
-                    "template",
-                    "--kube-version=1.34.0",
-                    "--set",
-                    settings,
-                    chart.toString()))
+    assertThatThrownBy(() ->
+            run("helm", "template", "--kube-version=1.34.0", "--set", settings, chart.toString()))
         .hasMessageContaining("Kubernetes 1.35");
     assertThat(render("zones={a,b,c},podsPerZone=null"))
         .contains(

@@ -52,11 +52,10 @@ class UnusualHostIT {
     try (var files = Files.walk(data)) {
       assertThat(files.toList())
           .hasSizeGreaterThan(20)
-          .allSatisfy(
-              file ->
-                  assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
-                      .as("%s", file)
-                      .isEqualTo(Files.isDirectory(file) ? "rwx------" : "rw-------"));
+          .allSatisfy(file ->
+              assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                  .as("%s", file)
+                  .isEqualTo(Files.isDirectory(file) ? "rwx------" : "rw-------"));
     }
   }
 }

@@ -46,13 +46,12 @@ class ReadinessTest {
   void a_write_stalls_until_any_write_completes() throws IOException {
     assertThat(stallAfter(3600)).as("idle").isEmpty();
     assertThat(index.watch(() -> stallAfter(4))).as("an election").isEmpty();
-    index.watch(
-        () -> {
-          assertThat(stallAfter(7)).contains("no write of this machine has completed for 7 s");
-          index.watch(() -> stallAfter(0));
-          assertThat(stallAfter(1)).isEmpty();
-          return null;
-        });
+    index.watch(() -> {
+      assertThat(stallAfter(7)).contains("no write of this machine has completed for 7 s");
+      index.watch(() -> stallAfter(0));
+      assertThat(stallAfter(1)).isEmpty();
+      return null;
+    });
   }
 
   @Test
@@ -80,12 +79,10 @@ class ReadinessTest {
 
   private void failAfter(int seconds) {
     assertThatIOException()
-        .isThrownBy(
-            () ->
-                index.watch(
-                    () -> {
-                      now = now.plusSeconds(seconds);
-                      throw new IOException("failed");
-                    }));
+        .isThrownBy(() ->
+            index.watch(() -> {
+              now = now.plusSeconds(seconds);
+              throw new IOException("failed");
+            }));
   }
 }

@@ -501,18 +501,17 @@ public final class SimulatedGateway {
     var now = map.refresh();
     Predicate<DiskId> isAbsent = id -> disks.disk(id).filter(now::isIntact).isEmpty();
     return now.groups().stream()
-        .filter(
-            group -> {
-              long offline =
-                  Stream.concat(
-                          group.disks().stream(),
-                          group.moving().map(PlacementGroup.PositionMove::from).stream())
-                      .filter(isAbsent)
-                      .distinct()
-                      .count();
-              return ShardVerification.remainingRedundancy(group, isAbsent)
-                  < group.scheme().m() - offline;
-            })
+        .filter(group -> {
+          long offline =
+              Stream.concat(
+                      group.disks().stream(),
+                      group.moving().map(PlacementGroup.PositionMove::from).stream())
+                  .filter(isAbsent)
+                  .distinct()
+                  .count();
+          return ShardVerification.remainingRedundancy(group, isAbsent)
+              < group.scheme().m() - offline;
+        })
         .findFirst()
         .map(PlacementGroup::toString);
   }

@@ -91,14 +91,13 @@ class StallWatchdogTest {
     var pipe = folder.resolve("pipe");
     assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
     var reader =
-        Thread.startVirtualThread(
-            () -> {
-              try {
-                var _ = Files.readAllBytes(pipe);
-              } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
-              }
-            });
+        Thread.startVirtualThread(() -> {
+          try {
+            var _ = Files.readAllBytes(pipe);
+          } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+          }
+        });
     Waiting.await(() -> (dump = StallWatchdog.dumpThreads()).contains("Dispatcher.open0"));
     Files.writeString(pipe, "");
     reader.join();

@@ -110,12 +110,11 @@ class FirstPagesIT {
     return BLOCK
         .matcher(Files.readString(Path.of(page)))
         .results()
-        .flatMap(
-            block ->
-                block
-                    .group(2)
-                    .lines()
-                    .filter(line -> block.group(1).equals("sh") || line.startsWith("$ ")))
+        .flatMap(block ->
+            block
+                .group(2)
+                .lines()
+                .filter(line -> block.group(1).equals("sh") || line.startsWith("$ ")))
         .map(line -> line.replaceFirst("^\\$ ", ""));
   }
 

@@ -159,10 +159,9 @@ class LinearParsingTest {
   /** Java's methods for that take quadratic time for some letters. */
   private static boolean changesCase(ClassModel type) {
     return StreamSupport.stream(type.constantPool().spliterator(), false)
-        .anyMatch(
-            entry ->
-                entry instanceof MethodRefEntry method
-                    && method.owner().asInternalName().equals("java/lang/String")
-                    && method.name().stringValue().matches("to(Lower|Upper)Case"));
+        .anyMatch(entry ->
+            entry instanceof MethodRefEntry method
+                && method.owner().asInternalName().equals("java/lang/String")
+                && method.name().stringValue().matches("to(Lower|Upper)Case"));
   }
 }

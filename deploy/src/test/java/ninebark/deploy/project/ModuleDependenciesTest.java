@@ -243,15 +243,14 @@ class ModuleDependenciesTest {
             "gateway", List.of("org.rocksdb..", "org.apache.ratis.."),
             "scrubber", List.of("io.netty..", "org.apache.ratis.."),
             "lifecycle", List.of("io.netty..", "org.rocksdb..", "org.apache.ratis.."));
-    forbidden.forEach(
-        (module, libraries) ->
-            noClasses()
-                .that()
-                .resideInAPackage("ninebark." + module + "..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(libraries.toArray(String[]::new))
-                .check(CLASSES));
+    forbidden.forEach((module, libraries) ->
+        noClasses()
+            .that()
+            .resideInAPackage("ninebark." + module + "..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(libraries.toArray(String[]::new))
+            .check(CLASSES));
   }
 
   @Test
@@ -332,11 +331,10 @@ class ModuleDependenciesTest {
                 .filter(user -> !isInModule(user.getPackageName(), "bench"))
                 .flatMap(user -> user.getAccessesFromSelf().stream())
                 .filter(access -> access.getTargetOwner().isAssignableTo(InetAddress.class))
-                .filter(
-                    access ->
-                        access
-                            .getName()
-                            .matches("get(All)?ByName|getLocalHost|get(Canonical)?HostName"))
+                .filter(access ->
+                    access
+                        .getName()
+                        .matches("get(All)?ByName|getLocalHost|get(Canonical)?HostName"))
                 .map(access -> access.getOriginOwner().getSimpleName()))
         .containsOnly("HostNames");
   }
@@ -386,10 +384,9 @@ class ModuleDependenciesTest {
   private static List<String> usersOf(Predicate<JavaClass> isUsed) {
     return CLASSES.stream()
         .filter(user -> !isInModule(user.getPackageName(), "bench"))
-        .filter(
-            user ->
-                user.getAccessesFromSelf().stream()
-                    .anyMatch(access -> isUsed.test(access.getTargetOwner())))
+        .filter(user ->
+            user.getAccessesFromSelf().stream()
+                .anyMatch(access -> isUsed.test(access.getTargetOwner())))
         .map(ModuleDependenciesTest::outermostName)
         .distinct()
         .toList();

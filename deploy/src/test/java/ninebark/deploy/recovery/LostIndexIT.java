@@ -109,13 +109,12 @@ class LostIndexIT {
     // A disk that is not mounted while others are is refused.
     var mounts =
         Stream.concat(disks.stream(), Stream.of(drive))
-            .map(
-                one ->
-                    (stalling.contains(one)
-                            ? mountWithFileBelow(one)
-                            : "mount --bind %1$s %1$s".formatted(one))
-                        + " && "
-                        + declaration(one))
+            .map(one ->
+                (stalling.contains(one)
+                        ? mountWithFileBelow(one)
+                        : "mount --bind %1$s %1$s".formatted(one))
+                    + " && "
+                    + declaration(one))
             .collect(Collectors.joining(" && "));
     try (var store = StoreProcess.start(drive.resolve("data"), options(disks, mounts));
         var s3 = store.clientWithoutRetries()) {

@@ -97,11 +97,10 @@ class RecoverClusterTest {
     Files.copy(folder.resolve("index-1.yaml"), folder.resolve("recovery.yaml"));
     // Two empty replicas would be a majority, so they must wait instead of starting a new index.
     var starts =
-        new FutureTask<Void>(
-            () -> {
-              machines.startTogether("index-1", "index-2", "index-3", GATEWAY);
-              return null;
-            });
+        new FutureTask<Void>(() -> {
+          machines.startTogether("index-1", "index-2", "index-3", GATEWAY);
+          return null;
+        });
     Thread.ofPlatform().daemon().start(starts);
     CommandOutput.printed(0, "recover", "index", "--config=" + folder.resolve("recovery.yaml"));
     starts.get();
@@ -184,11 +183,10 @@ class RecoverClusterTest {
   }
 
   private void assertHasAll(S3Client s3) {
-    objects.forEach(
-        (key, body) ->
-            assertThat(s3.getObjectAsBytes(r -> r.bucket("kept").key(key)).asByteArray())
-                .as(key)
-                .isEqualTo(body));
+    objects.forEach((key, body) ->
+        assertThat(s3.getObjectAsBytes(r -> r.bucket("kept").key(key)).asByteArray())
+            .as(key)
+            .isEqualTo(body));
   }
 
   @Test

@@ -116,19 +116,17 @@ class RecoverIT {
       versions.add(new Kept(key, stored.versionId(), i, body.length, stored.eTag()));
     }
     var locked = versions.getFirst();
-    s3.putObjectRetention(
-        r ->
-            r.bucket("kept")
-                .key(locked.key)
-                .versionId(locked.version)
-                .retention(
-                    t -> t.mode(ObjectLockRetentionMode.COMPLIANCE).retainUntilDate(LOCKED_UNTIL)));
-    s3.putObjectLegalHold(
-        r ->
-            r.bucket("kept")
-                .key(locked.key)
-                .legalHold(h -> h.status(ObjectLockLegalHoldStatus.ON))
-                .versionId(locked.version));
+    s3.putObjectRetention(r ->
+        r.bucket("kept")
+            .key(locked.key)
+            .versionId(locked.version)
+            .retention(
+                t -> t.mode(ObjectLockRetentionMode.COMPLIANCE).retainUntilDate(LOCKED_UNTIL)));
+    s3.putObjectLegalHold(r ->
+        r.bucket("kept")
+            .key(locked.key)
+            .legalHold(h -> h.status(ObjectLockLegalHoldStatus.ON))
+            .versionId(locked.version));
     s3.deleteObject(r -> r.bucket("kept").key("object-5"));
     multipart(s3, "kept", "parts", 77, true);
   }
@@ -152,12 +150,11 @@ class RecoverIT {
     }
     if (complete) {
       var stored =
-          s3.completeMultipartUpload(
-              r ->
-                  r.bucket(bucket)
-                      .key(key)
-                      .uploadId(upload.uploadId())
-                      .multipartUpload(m -> m.parts(parts)));
+          s3.completeMultipartUpload(r ->
+              r.bucket(bucket)
+                  .key(key)
+                  .uploadId(upload.uploadId())
+                  .multipartUpload(m -> m.parts(parts)));
       versions.add(new Kept(key, stored.versionId(), seed, whole.length, stored.eTag()));
     }
   }
@@ -165,10 +162,8 @@ class RecoverIT {
   /** Writes objects after the snapshot, which only the shards contain. */
   private void since(S3Client s3) {
     s3.createBucket(r -> r.bucket("young"));
-    s3.putBucketVersioning(
-        r ->
-            r.bucket("young")
-                .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
+    s3.putBucketVersioning(r ->
+        r.bucket("young").versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
     for (int i = 0; i < 4; i++) {
       var key = "since-" + i;
       var bucket = i % 2 == 0 ? "kept" : "young";
@@ -203,16 +198,15 @@ class RecoverIT {
     var listed = s3.listObjectVersions(r -> r.bucket("kept"));
     assertThat(listed.deleteMarkers()).hasSize(1);
     assertThat(listed.versions()).hasSize(versions.size() + 2);
-    since.forEach(
-        (key, body) -> {
-          var bucket = Integer.parseInt(key.substring(6)) % 2 == 0 ? "kept" : "young";
-          var found = s3.getObjectAsBytes(r -> r.bucket(bucket).key(key));
-          assertThat(found.asByteArray()).describedAs(key).isEqualTo(body);
-          assertThat(found.response().contentType()).isEqualTo("text/x-since");
-          assertThat(found.response().metadata()).containsEntry("writer", key);
-          assertThat(s3.getObjectTagging(r -> r.bucket(bucket).key(key)).tagSet())
-              .containsExactly(Tag.builder().key("tag").value(key).build());
-        });
+    since.forEach((key, body) -> {
+      var bucket = Integer.parseInt(key.substring(6)) % 2 == 0 ? "kept" : "young";
+      var found = s3.getObjectAsBytes(r -> r.bucket(bucket).key(key));
+      assertThat(found.asByteArray()).describedAs(key).isEqualTo(body);
+      assertThat(found.response().contentType()).isEqualTo("text/x-since");
+      assertThat(found.response().metadata()).containsEntry("writer", key);
+      assertThat(s3.getObjectTagging(r -> r.bucket(bucket).key(key)).tagSet())
+          .containsExactly(Tag.builder().key("tag").value(key).build());
+    });
     assertThat(s3.listBuckets().buckets()).extracting("name").containsExactly("kept", "young");
     assertThat(s3.getBucketVersioning(r -> r.bucket("young")).status())
         .isEqualTo(BucketVersioningStatus.ENABLED);
@@ -229,12 +223,11 @@ class RecoverIT {
             .stream()
             .map(p -> CompletedPart.builder().partNumber(p.partNumber()).eTag(p.eTag()).build())
             .toList();
-    s3.completeMultipartUpload(
-        r ->
-            r.bucket("young")
-                .key("open")
-                .uploadId(upload.uploadId())
-                .multipartUpload(m -> m.parts(parts)));
+    s3.completeMultipartUpload(r ->
+        r.bucket("young")
+            .key("open")
+            .uploadId(upload.uploadId())
+            .multipartUpload(m -> m.parts(parts)));
     var found = s3.getObjectAsBytes(r -> r.bucket("young").key("open"));
     assertThat(found.asByteArray()).isEqualTo(Bodies.of(78, PART + LARGE));
     assertThat(found.response().contentType()).isEqualTo("text/x-parts");

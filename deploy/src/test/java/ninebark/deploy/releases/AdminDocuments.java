@@ -62,13 +62,12 @@ final class AdminDocuments {
     return model.methods().stream()
         .flatMap(method -> method.code().stream())
         .flatMap(code -> code.elementStream())
-        .flatMap(
-            element ->
-                element instanceof LoadConstantInstruction load
-                        && load.constantEntry() instanceof ClassEntry literal
-                        && !literal.equals(model.thisClass())
-                    ? Stream.of(literal.asInternalName().replace('/', '.'))
-                    : Stream.empty())
+        .flatMap(element ->
+            element instanceof LoadConstantInstruction load
+                    && load.constantEntry() instanceof ClassEntry literal
+                    && !literal.equals(model.thisClass())
+                ? Stream.of(literal.asInternalName().replace('/', '.'))
+                : Stream.empty())
         .toList();
   }
 

@@ -102,14 +102,13 @@ class ReleasedRecordsTest {
     visited.clear();
     lines.clear();
     codecsIn(RecordCodec.class, fields)
-        .forEach(
-            codec ->
-                lines.add(
-                    "codec %s.%s%s"
-                        .formatted(
-                            name(codec.getDeclaringClass()),
-                            codec.getName(),
-                            arguments(codec.getGenericType()))));
+        .forEach(codec ->
+            lines.add(
+                "codec %s.%s%s"
+                    .formatted(
+                        name(codec.getDeclaringClass()),
+                        codec.getName(),
+                        arguments(codec.getGenericType()))));
     var _ = visit(QueryResponseFormat.Response.class);
     for (var name : WITHOUT_CODEC) {
       var _ = visit(Class.forName("ninebark." + name));
@@ -136,12 +135,11 @@ class ReleasedRecordsTest {
   private static Stream<Field> codecsIn(Class<?> holder, List<Field> fields) {
     return fields.stream()
         .filter(field -> field.getType() == holder)
-        .flatMap(
-            field ->
-                Modifier.isStatic(field.getModifiers())
-                        || field.getDeclaringClass().getTypeParameters().length == 0
-                    ? Stream.of(field)
-                    : codecsIn(field.getDeclaringClass(), fields));
+        .flatMap(field ->
+            Modifier.isStatic(field.getModifiers())
+                    || field.getDeclaringClass().getTypeParameters().length == 0
+                ? Stream.of(field)
+                : codecsIn(field.getDeclaringClass(), fields));
   }
 
   /** Adds the lines of a type and of all types in it, and returns its name. */

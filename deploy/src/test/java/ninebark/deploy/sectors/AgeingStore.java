@@ -237,10 +237,9 @@ final class AgeingStore implements AutoCloseable {
                         && scrub
                             .path("disks")
                             .valueStream()
-                            .allMatch(
-                                disk ->
-                                    disk.path("done").asBoolean()
-                                        && isAfter(disk.path("finish"), began)));
+                            .allMatch(disk ->
+                                disk.path("done").asBoolean()
+                                    && isAfter(disk.path("finish"), began)));
   }
 
   private static boolean isAfter(JsonNode time, Instant other) {
@@ -257,10 +256,9 @@ final class AgeingStore implements AutoCloseable {
                     && status
                         .path("findings")
                         .valueStream()
-                        .allMatch(
-                            finding ->
-                                finding.path("level").asString().equalsIgnoreCase("ok")
-                                    || finding.path("remedy").asString().contains("disk clear")));
+                        .allMatch(finding ->
+                            finding.path("level").asString().equalsIgnoreCase("ok")
+                                || finding.path("remedy").asString().contains("disk clear")));
   }
 
   /** Keeps the errors of earlier rounds from adding up to a failing drive. */

@@ -76,14 +76,13 @@ class AccountCommandTest {
               .replace("/a/../", "/")
               .replaceFirst("\r\n", "\r\nconnection: close\r\n");
       server.getOutputStream().write(changed.getBytes(StandardCharsets.ISO_8859_1));
-      Thread.startVirtualThread(
-          () -> {
-            try {
-              client.getInputStream().transferTo(server.getOutputStream());
-            } catch (IOException closed) {
-              // The response has ended.
-            }
-          });
+      Thread.startVirtualThread(() -> {
+        try {
+          client.getInputStream().transferTo(server.getOutputStream());
+        } catch (IOException closed) {
+          // The response has ended.
+        }
+      });
       server.getInputStream().transferTo(client.getOutputStream());
     } catch (IOException closed) {
       // The command reports that there is no response.
@@ -99,17 +98,16 @@ class AccountCommandTest {
       assertThat(printed(0, "check", "proxy", "--endpoint", direct.toString(), "--data", "" + data))
           .doesNotContain("changed", "The proxy must");
 
-      Thread.startVirtualThread(
-          () -> {
-            try {
-              while (true) {
-                var client = proxy.accept();
-                Thread.startVirtualThread(() -> forward(client, direct));
-              }
-            } catch (IOException stopped) {
-              // The test has ended.
-            }
-          });
+      Thread.startVirtualThread(() -> {
+        try {
+          while (true) {
+            var client = proxy.accept();
+            Thread.startVirtualThread(() -> forward(client, direct));
+          }
+        } catch (IOException stopped) {
+          // The test has ended.
+        }
+      });
       var behind = "http://127.0.0.1:" + proxy.getLocalPort();
       assertThat(printed(1, "check", "proxy", "--endpoint", behind, "--data", "" + data))
           .contains("sent /ninebark-doctor-/a%2Fb, received /ninebark-doctor-/a/b")

@@ -68,18 +68,13 @@ class AuditCopyTest {
                     .body()
                     .contains("cannot be copied: bucket audit-log"));
         s3.createBucket(r -> r.bucket(BUCKET).objectLockEnabledForBucket(true));
-        s3.putObjectLockConfiguration(
-            r ->
-                r.bucket(BUCKET)
-                    .objectLockConfiguration(
-                        lock ->
-                            lock.objectLockEnabled(ObjectLockEnabled.ENABLED)
-                                .rule(
-                                    rule ->
-                                        rule.defaultRetention(
-                                            keep ->
-                                                keep.mode(ObjectLockRetentionMode.COMPLIANCE)
-                                                    .days(1)))));
+        s3.putObjectLockConfiguration(r ->
+            r.bucket(BUCKET)
+                .objectLockConfiguration(lock ->
+                    lock.objectLockEnabled(ObjectLockEnabled.ENABLED)
+                        .rule(rule ->
+                            rule.defaultRetention(
+                                keep -> keep.mode(ObjectLockRetentionMode.COMPLIANCE).days(1)))));
         Await.await(TIMEOUT, () -> !objects(s3).isEmpty());
       }
       try (var store = TestStore.start(folder.resolve("data"), config);

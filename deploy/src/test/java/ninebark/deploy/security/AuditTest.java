@@ -196,11 +196,10 @@ class AuditTest {
     assertThat(keys).hasSizeGreaterThanOrEqualTo(5);
     assertThat(texts.keySet())
         .contains("status.json", "config.json", "metrics.txt", "threads.txt", "profile.jfr");
-    texts.forEach(
-        (name, text) -> {
-          assertThat(text.length()).as(name).isPositive();
-          assertThat(keys.stream().noneMatch(text::contains)).as("no secrets in " + name).isTrue();
-        });
+    texts.forEach((name, text) -> {
+      assertThat(text.length()).as(name).isPositive();
+      assertThat(keys.stream().noneMatch(text::contains)).as("no secrets in " + name).isTrue();
+    });
     assertThat(texts.get("log.txt")).contains("a careless line with [removed]");
     assertThat(texts.get("config.json")).contains("keepBytes").doesNotContain("account-secret");
   }

@@ -108,10 +108,8 @@ class LdapServerTest {
                             StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY)))
                 .build()) {
       iam.createGroup(r -> r.groupName("archivists"));
-      iam.attachGroupPolicy(
-          r ->
-              r.groupName("archivists")
-                  .policyArn("arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess"));
+      iam.attachGroupPolicy(r ->
+          r.groupName("archivists").policyArn("arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess"));
 
       assertThat(keys(store, "secret of ann")).contains(":federated-user/ldap/ann</Arn>");
       assertThat(keys(store, "wrong")).contains("<Code>InvalidIdentityToken</Code>");

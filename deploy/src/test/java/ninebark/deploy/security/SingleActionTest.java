@@ -412,13 +412,12 @@ class SingleActionTest {
     var replay = "/events/replay?bucket=shared&arn=%s&from=2000-01-01T00:00:00Z".formatted(HOOK);
     assertThat(admin(key, true, replay, "").statusCode()).isEqualTo(403);
 
-    tenant.putBucketPolicy(
-        r ->
-            r.bucket("shared")
-                .policy(
-                    """
-        {"Statement": {"Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::473060472397:user/replayer"}, "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::shared"}}
-        """));
+    tenant.putBucketPolicy(r ->
+        r.bucket("shared")
+            .policy(
+                """
+                {"Statement": {"Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::473060472397:user/replayer"}, "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::shared"}}
+                """));
 
     assertThat(admin(key, true, replay, "").statusCode())
         .isEqualTo(admin(TestStore.ROOT, true, replay, "").statusCode())

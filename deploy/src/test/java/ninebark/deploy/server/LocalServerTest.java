@@ -41,10 +41,9 @@ class LocalServerTest {
 
       // The two addresses are easily confused.
       var server = LocalServer.find(Optional.of(folder.resolve("data")), Map.of()).orElseThrow();
-      assertThatThrownBy(
-              () ->
-                  new AdminClient(store.endpoint(), Optional.empty(), server::key)
-                      .query("/status", Map.of()))
+      assertThatThrownBy(() ->
+              new AdminClient(store.endpoint(), Optional.empty(), server::key)
+                  .query("/status", Map.of()))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("found an S3 endpoint, expected the admin address")
           .message()

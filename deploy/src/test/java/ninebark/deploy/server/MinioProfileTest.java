@@ -125,17 +125,15 @@ class MinioProfileTest {
     assertThat(read.headers().firstValue("access-control-expose-headers").orElse(""))
         .contains("ETag");
 
-    s3.putBucketCors(
-        request ->
-            request
-                .bucket("pages")
-                .corsConfiguration(
-                    rules ->
-                        rules.corsRules(
-                            CORSRule.builder()
-                                .allowedOrigins("https://only.example")
-                                .allowedMethods("PUT")
-                                .build())));
+    s3.putBucketCors(request ->
+        request
+            .bucket("pages")
+            .corsConfiguration(rules ->
+                rules.corsRules(
+                    CORSRule.builder()
+                        .allowedOrigins("https://only.example")
+                        .allowedMethods("PUT")
+                        .build())));
     assertThat(send("OPTIONS", "/pages/key").statusCode()).isEqualTo(403);
     assertThat(send("GET", "/pages/key").headers().firstValue(ALLOWED)).isEmpty();
   }

@@ -70,18 +70,12 @@ class PathPrefixTest {
               r -> r.bucket("s3-photos").key("dog").uploadId(id).partNumber(1),
               RequestBody.fromString("dog"));
       var completed =
-          s3.completeMultipartUpload(
-              r ->
-                  r.bucket("s3-photos")
-                      .key("dog")
-                      .uploadId(id)
-                      .multipartUpload(
-                          all ->
-                              all.parts(
-                                  CompletedPart.builder()
-                                      .partNumber(1)
-                                      .eTag(part.eTag())
-                                      .build())));
+          s3.completeMultipartUpload(r ->
+              r.bucket("s3-photos")
+                  .key("dog")
+                  .uploadId(id)
+                  .multipartUpload(all ->
+                      all.parts(CompletedPart.builder().partNumber(1).eTag(part.eTag()).build())));
       assertThat(completed.location()).isEqualTo(store.endpoint() + "/s3/s3-photos/dog");
     }
   }

@@ -27,14 +27,13 @@ public record Assumptions(
     Fleet fleet) {
 
   public Assumptions {
-    layout.ifPresent(
-        it -> {
-          if (!it.redundancy().equals(redundancy)) {
-            throw new IllegalArgumentException(
-                "the AZ layout is for %s, the scheme is %s"
-                    .formatted(it.redundancy().label(), redundancy.label()));
-          }
-        });
+    layout.ifPresent(it -> {
+      if (!it.redundancy().equals(redundancy)) {
+        throw new IllegalArgumentException(
+            "the AZ layout is for %s, the scheme is %s"
+                .formatted(it.redundancy().label(), redundancy.label()));
+      }
+    });
     if (fleet.driveCount().orElse(redundancy.n()) < redundancy.n()) {
       throw new IllegalArgumentException(
           "%s needs at least %d drives, found %d"
@@ -101,11 +100,10 @@ public record Assumptions(
   }
 
   public Assumptions withOrder(AssumedRepairOrder newOrder, RepairSpread newSpread) {
-    return with(
-        copy -> {
-          copy.order = newOrder;
-          copy.spread = newSpread;
-        });
+    return with(copy -> {
+      copy.order = newOrder;
+      copy.spread = newSpread;
+    });
   }
 
   public Assumptions withBatches(BatchSpread it) {
@@ -121,11 +119,10 @@ public record Assumptions(
   }
 
   public Assumptions withAzLoss(AzLayout newLayout, AzLoss it) {
-    return with(
-        copy -> {
-          copy.layout = Optional.of(newLayout);
-          copy.azLoss = it;
-        });
+    return with(copy -> {
+      copy.layout = Optional.of(newLayout);
+      copy.azLoss = it;
+    });
   }
 
   public Assumptions withMassFailure(MassFailure it) {

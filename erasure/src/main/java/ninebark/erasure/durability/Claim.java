@@ -73,10 +73,8 @@ public record Claim(
     double each = stripes / groups;
     double azs =
         a.layout()
-            .map(
-                it ->
-                    a.azLoss().oneAzPerYear(it, process, groups, each)
-                        + a.azLoss().twoAzsPerYear(it))
+            .map(it ->
+                a.azLoss().oneAzPerYear(it, process, groups, each) + a.azLoss().twoAzsPerYear(it))
             .orElse(0.0);
     double nodes = a.massFailure().map(it -> it.perYear(process, groups, each)).orElse(0.0);
     return groups
@@ -178,16 +176,15 @@ public record Claim(
               Figures.scientific(a.floor().perYear()) + " per stripe-year, estimated"));
     }
     a.acknowledgement()
-        .ifPresent(
-            it ->
-                lines.add(
-                    new Line(
-                        "acknowledged at",
-                        "%d of %d shards fsynced: at that moment %d may be lost"
-                            .formatted(
-                                it.fsyncedShards(),
-                                it.redundancy().n(),
-                                it.remainingRedundancyAtFirst()))));
+        .ifPresent(it ->
+            lines.add(
+                new Line(
+                    "acknowledged at",
+                    "%d of %d shards fsynced: at that moment %d may be lost"
+                        .formatted(
+                            it.fsyncedShards(),
+                            it.redundancy().n(),
+                            it.remainingRedundancyAtFirst()))));
     lines.add(
         new Line(
             "fleet",
@@ -252,17 +249,16 @@ public record Claim(
                       })));
     }
     a.massFailure()
-        .ifPresent(
-            it ->
-                lines.add(
-                    new Line(
-                        "many nodes lost at once",
-                        "%s per year: %d of %d nodes are lost, %s placement groups"
-                            .formatted(
-                                Figures.number(it.events().perYear()),
-                                it.deadNodes(),
-                                it.groups().nodeCount(),
-                                Figures.number(it.groups().groupCount())))));
+        .ifPresent(it ->
+            lines.add(
+                new Line(
+                    "many nodes lost at once",
+                    "%s per year: %d of %d nodes are lost, %s placement groups"
+                        .formatted(
+                            Figures.number(it.events().perYear()),
+                            it.deadNodes(),
+                            it.groups().nodeCount(),
+                            Figures.number(it.groups().groupCount())))));
     return lines;
   }
 
@@ -339,14 +335,12 @@ public record Claim(
                     isOfFirstYear() ? "in the first year" : "per year")));
     assumptions
         .massFailure()
-        .ifPresent(
-            it ->
-                lines.add(
-                    new Line(
-                        "fleet, many nodes lost",
-                        "%s probability per year that any group is lost"
-                            .formatted(
-                                Figures.scientific(it.anyPerYear(assumptions.redundancy()))))));
+        .ifPresent(it ->
+            lines.add(
+                new Line(
+                    "fleet, many nodes lost",
+                    "%s probability per year that any group is lost"
+                        .formatted(Figures.scientific(it.anyPerYear(assumptions.redundancy()))))));
     return lines;
   }
 

@@ -274,18 +274,17 @@ public record DurabilityExplanation(List<Step> steps) {
 
     private void manyNodes() {
       a.massFailure()
-          .ifPresent(
-              it ->
-                  step(
-                      "Many nodes lost at once",
-                      "p = sum_{j>m} C(n,j) C(N-n,f-j) / C(N,f); one stripe: rate x (p + losses before the repair); any of G"
-                          + " groups: 1-(1-p)^G",
-                      "p = %s; one stripe %s per year; any of %s groups %s per event"
-                          .formatted(
-                              e(it.groups().groupLost(code, it.deadNodes())),
-                              e(it.perStripeAndYear(a.stripe())),
-                              n(it.groups().groupCount()),
-                              e(it.groups().anyLost(code, it.deadNodes())))));
+          .ifPresent(it ->
+              step(
+                  "Many nodes lost at once",
+                  "p = sum_{j>m} C(n,j) C(N-n,f-j) / C(N,f); one stripe: rate x (p + losses before the repair); any of G"
+                      + " groups: 1-(1-p)^G",
+                  "p = %s; one stripe %s per year; any of %s groups %s per event"
+                      .formatted(
+                          e(it.groups().groupLost(code, it.deadNodes())),
+                          e(it.perStripeAndYear(a.stripe())),
+                          n(it.groups().groupCount()),
+                          e(it.groups().anyLost(code, it.deadNodes())))));
     }
 
     private void sum() {

@@ -20,9 +20,8 @@ class AzTest {
 
   private static int fewestAzs(int k, int m, int spare) {
     return IntStream.iterate(1, azs -> azs + 1)
-        .filter(
-            azs ->
-                AzLayout.even(Redundancy.rs(k, m), azs).remainingRedundancyWithoutWorst() >= spare)
+        .filter(azs ->
+            AzLayout.even(Redundancy.rs(k, m), azs).remainingRedundancyWithoutWorst() >= spare)
         .findFirst()
         .getAsInt();
   }

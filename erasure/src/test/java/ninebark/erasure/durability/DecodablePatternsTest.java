@@ -26,11 +26,10 @@ class DecodablePatternsTest {
     var code = Redundancy.parse(scheme);
     var shares =
         IntStream.rangeClosed(1, code.n() - code.k())
-            .mapToObj(
-                lost ->
-                    1
-                        - code.fatalPatterns(code.nothingLost(), lost)
-                            / DecodablePatterns.count(code.n(), lost))
+            .mapToObj(lost ->
+                1
+                    - code.fatalPatterns(code.nothingLost(), lost)
+                        / DecodablePatterns.count(code.n(), lost))
             .toList();
     var patterns = new DecodablePatterns(code.n(), shares);
     var repair = Duration.ofHours(repairHours);

@@ -17,11 +17,10 @@ class MatrixTest {
     var matrix = Matrix.of(size, size, (row, column) -> random.nextInt(256));
     var inverse = matrix.inverse();
     assertThat(inverse.isPresent()).isEqualTo(matrix.rank() == size);
-    inverse.ifPresent(
-        found -> {
-          assertThat(matrix.times(found)).isEqualTo(Matrix.identity(size));
-          assertThat(found.times(matrix)).isEqualTo(Matrix.identity(size));
-        });
+    inverse.ifPresent(found -> {
+      assertThat(matrix.times(found)).isEqualTo(Matrix.identity(size));
+      assertThat(found.times(matrix)).isEqualTo(Matrix.identity(size));
+    });
   }
 
   @Test

@@ -41,22 +41,18 @@ public final class Accounts {
       var root = account.rootUser();
       account
           .keys()
-          .forEach(
-              (accessKeyId, secret) -> {
-                if (accessKeyId.isBlank() || secret.isBlank()) {
-                  throw new IllegalArgumentException(
-                      "account "
-                          + account.displayName()
-                          + ": found an empty access key id or secret");
-                }
-                var principal =
-                    new Principal.Authenticated(
-                        account.id(), account.displayName(), accessKeyId, root);
-                if (allKeys.put(accessKeyId, new AccessKey(secret, principal)) != null) {
-                  throw new IllegalArgumentException(
-                      "access key " + accessKeyId + ": found in two accounts");
-                }
-              });
+          .forEach((accessKeyId, secret) -> {
+            if (accessKeyId.isBlank() || secret.isBlank()) {
+              throw new IllegalArgumentException(
+                  "account " + account.displayName() + ": found an empty access key id or secret");
+            }
+            var principal =
+                new Principal.Authenticated(account.id(), account.displayName(), accessKeyId, root);
+            if (allKeys.put(accessKeyId, new AccessKey(secret, principal)) != null) {
+              throw new IllegalArgumentException(
+                  "access key " + accessKeyId + ": found in two accounts");
+            }
+          });
     }
     this.keys = Map.copyOf(allKeys);
     this.byName = Map.copyOf(names);

@@ -121,23 +121,17 @@ final class AclPermissions {
       Optional<AccessControlList> object,
       boolean ignoresPublicGrants) {
     return required(principal, action, bucket, object)
-        .map(
-            required ->
-                new Explanation.Considered(
-                    required.name(),
-                    "",
-                    required.acl().grants().stream()
-                        .map(
-                            grant ->
-                                new Policy.StatementResult(
-                                    grant.permission() + " for " + grant.grantee(),
-                                    false,
-                                    mismatch(
-                                        grant,
-                                        required.permission(),
-                                        principal,
-                                        ignoresPublicGrants)))
-                        .toList()));
+        .map(required ->
+            new Explanation.Considered(
+                required.name(),
+                "",
+                required.acl().grants().stream()
+                    .map(grant ->
+                        new Policy.StatementResult(
+                            grant.permission() + " for " + grant.grantee(),
+                            false,
+                            mismatch(grant, required.permission(), principal, ignoresPublicGrants)))
+                    .toList()));
   }
 
   /** Returns the reason why a grant does not apply; empty if it does. */

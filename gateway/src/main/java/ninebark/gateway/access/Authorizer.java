@@ -62,15 +62,9 @@ public final class Authorizer {
       return principal instanceof Principal.Authenticated sender
           ? sender
               .issuer()
-              .map(
-                  user ->
-                      new AccessRequest(
-                          user,
-                          action,
-                          resource,
-                          bucket,
-                          object,
-                          user.holder().asSenderOf(conditions)))
+              .map(user ->
+                  new AccessRequest(
+                      user, action, resource, bucket, object, user.holder().asSenderOf(conditions)))
           : Optional.empty();
     }
 
@@ -143,15 +137,14 @@ public final class Authorizer {
     var caller = request.principal().caller();
     return owner
         .denialOfAccess(caller, request.action(), request.resource(), request.conditions())
-        .or(
-            () ->
-                request.principal() instanceof Principal.Authenticated authenticated
-                    ? authenticated
-                        .holder()
-                        .controls()
-                        .denialOfUser(
-                            caller, request.action(), request.resource(), request.conditions())
-                    : Optional.empty())
+        .or(() ->
+            request.principal() instanceof Principal.Authenticated authenticated
+                ? authenticated
+                    .holder()
+                    .controls()
+                    .denialOfUser(
+                        caller, request.action(), request.resource(), request.conditions())
+                : Optional.empty())
         .map(decision -> denial(decision, request.action()));
   }
 
@@ -178,13 +171,12 @@ public final class Authorizer {
     Policy.Decision byBucket =
         access
             .policy()
-            .map(
-                policy ->
-                    policy.evaluate(
-                        request.principal().caller(),
-                        request.action(),
-                        request.resource(),
-                        request.conditions()))
+            .map(policy ->
+                policy.evaluate(
+                    request.principal().caller(),
+                    request.action(),
+                    request.resource(),
+                    request.conditions()))
             .orElseGet(Policy.Decision.ImplicitDeny::new);
     if (byBucket instanceof Policy.Decision.ExplicitDeny(var statement)) {
       return new Decision.Deny(
@@ -268,14 +260,13 @@ public final class Authorizer {
   private static Policy.Match byAcl(AccessRequest request, BucketAccess access) {
     return access
         .acl()
-        .map(
-            acl ->
-                AclPermissions.match(
-                    request.principal(),
-                    request.action(),
-                    acl,
-                    request.object(),
-                    access.publicAccessBlock().ignorePublicAcls()))
+        .map(acl ->
+            AclPermissions.match(
+                request.principal(),
+                request.action(),
+                acl,
+                request.object(),
+                access.publicAccessBlock().ignorePublicAcls()))
         .orElse(Policy.Match.NONE);
   }
 
@@ -297,41 +288,34 @@ public final class Authorizer {
     var considered = new ArrayList<Explanation.Considered>();
     request
         .bucket()
-        .ifPresent(
-            access -> {
-              access
-                  .controls()
-                  .ofResources()
-                  .forEach(each -> considered.add(explain(each, request)));
-              access
-                  .policy()
-                  .ifPresent(
-                      policy -> considered.add(explain("bucket policy", "", policy, request)));
-              access
-                  .acl()
-                  .flatMap(
-                      acl ->
-                          AclPermissions.explain(
-                              request.principal(),
-                              request.action(),
-                              acl,
-                              request.object(),
-                              access.publicAccessBlock().ignorePublicAcls()))
-                  .ifPresent(considered::add);
-            });
+        .ifPresent(access -> {
+          access.controls().ofResources().forEach(each -> considered.add(explain(each, request)));
+          access
+              .policy()
+              .ifPresent(policy -> considered.add(explain("bucket policy", "", policy, request)));
+          access
+              .acl()
+              .flatMap(acl ->
+                  AclPermissions.explain(
+                      request.principal(),
+                      request.action(),
+                      acl,
+                      request.object(),
+                      access.publicAccessBlock().ignorePublicAcls()))
+              .ifPresent(considered::add);
+        });
     if (request.principal() instanceof Principal.Authenticated authenticated) {
       var holder = authenticated.holder();
       holder.controls().ofUsers().forEach(each -> considered.add(explain(each, request)));
       holder
           .permissions()
-          .ifPresent(
-              permissions -> {
-                for (var attached : permissions.policies()) {
-                  considered.add(
-                      explain(attached.name(), attached.holder(), attached.policy(), request));
-                }
-                permissions.limits().forEach(each -> considered.add(explain(each, request)));
-              });
+          .ifPresent(permissions -> {
+            for (var attached : permissions.policies()) {
+              considered.add(
+                  explain(attached.name(), attached.holder(), attached.policy(), request));
+            }
+            permissions.limits().forEach(each -> considered.add(explain(each, request)));
+          });
     }
     return new Explanation(decision, considered);
   }

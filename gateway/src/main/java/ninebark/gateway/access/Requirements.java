@@ -75,11 +75,10 @@ public record Requirements(List<List<String>> alternatives, boolean isComplete) 
     }
     return new Requirements(
         simplify.apply(allowed).stream()
-            .map(
-                each ->
-                    each.entrySet().stream()
-                        .map(condition -> condition.getKey().text(condition.getValue()))
-                        .toList())
+            .map(each ->
+                each.entrySet().stream()
+                    .map(condition -> condition.getKey().text(condition.getValue()))
+                    .toList())
             .toList(),
         true);
   }
@@ -137,12 +136,10 @@ public record Requirements(List<List<String>> alternatives, boolean isComplete) 
       }
     }
     return all.stream()
-        .filter(
-            each ->
-                all.stream()
-                    .noneMatch(
-                        other ->
-                            !other.equals(each) && each.entrySet().containsAll(other.entrySet())))
+        .filter(each ->
+            all.stream()
+                .noneMatch(
+                    other -> !other.equals(each) && each.entrySet().containsAll(other.entrySet())))
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 

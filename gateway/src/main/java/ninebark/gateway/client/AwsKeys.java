@@ -79,11 +79,10 @@ public final class AwsKeys {
       Map<String, String> environment, Optional<String> profile, String store, String option)
       throws IOException {
     return find(environment, profile)
-        .orElseThrow(
-            () ->
-                new IOException(
-                    "found no access key of %s; set %s and %s, or name a profile with %s"
-                        .formatted(store, ID, SECRET, option)));
+        .orElseThrow(() ->
+            new IOException(
+                "found no access key of %s; set %s and %s, or name a profile with %s"
+                    .formatted(store, ID, SECRET, option)));
   }
 
   private static Path file(Map<String, String> environment, String variable, Path standard) {

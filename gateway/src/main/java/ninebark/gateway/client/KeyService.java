@@ -115,11 +115,10 @@ public final class KeyService {
       throws IOException {
     var key =
         AwsKeys.find(environment, Optional.empty())
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "key service: found no access key; set AWS_ACCESS_KEY_ID and"
-                            + " AWS_SECRET_ACCESS_KEY"));
+            .orElseThrow(() ->
+                new IOException(
+                    "key service: found no access key; set AWS_ACCESS_KEY_ID and"
+                        + " AWS_SECRET_ACCESS_KEY"));
     var region =
         Optional.ofNullable(environment.get("AWS_REGION"))
             .or(() -> Optional.ofNullable(environment.get("AWS_DEFAULT_REGION")))

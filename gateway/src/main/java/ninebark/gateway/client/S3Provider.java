@@ -285,11 +285,10 @@ public final class S3Provider implements Provider {
     long length = content.stream().mapToLong(piece -> piece.length).sum();
     var digest = md5.digest();
     var headers = Headers.builder().add("content-md5", Base64.getEncoder().encodeToString(digest));
-    lockedUntil.ifPresent(
-        until ->
-            headers
-                .add("x-amz-object-lock-mode", "COMPLIANCE")
-                .add("x-amz-object-lock-retain-until-date", text(until)));
+    lockedUntil.ifPresent(until ->
+        headers
+            .add("x-amz-object-lock-mode", "COMPLIANCE")
+            .add("x-amz-object-lock-retain-until-date", text(until)));
     storageClass
         .filter(_ -> length >= MIN_CHARGED_BYTES)
         .ifPresent(chosen -> headers.add("x-amz-storage-class", chosen));
@@ -310,15 +309,13 @@ public final class S3Provider implements Provider {
   private void put(String name, Headers headers, List<byte[]> content, long length)
       throws IOException {
     var _ =
-        call(
-            () ->
-                writing.send(
-                    "PUT",
-                    target(name, Optional.empty()),
-                    headers,
-                    () ->
-                        BodyPublishers.fromPublisher(BodyPublishers.ofByteArrays(content), length),
-                    BodyHandlers.discarding()));
+        call(() ->
+            writing.send(
+                "PUT",
+                target(name, Optional.empty()),
+                headers,
+                () -> BodyPublishers.fromPublisher(BodyPublishers.ofByteArrays(content), length),
+                BodyHandlers.discarding()));
   }
 
   private byte[] md5(String name, long length) throws IOException {
@@ -452,18 +449,17 @@ public final class S3Provider implements Provider {
 
   private boolean isOnlyVersion(Listed object) throws IOException {
     var key = address.folder() + object.name();
-    return call(
-        () -> {
-          var page = listing(key, true, "&max-keys=2");
-          Predicate<XmlElement> hasKey =
-              entry -> decoder(page).apply(entry.required("Key")).equals(Optional.of(key));
-          return page.all("DeleteMarker").stream().noneMatch(hasKey)
-              && page.all("Version").stream()
-                  .filter(hasKey)
-                  .map(entry -> entry.optional("VersionId"))
-                  .toList()
-                  .equals(List.of(object.version()));
-        });
+    return call(() -> {
+      var page = listing(key, true, "&max-keys=2");
+      Predicate<XmlElement> hasKey =
+          entry -> decoder(page).apply(entry.required("Key")).equals(Optional.of(key));
+      return page.all("DeleteMarker").stream().noneMatch(hasKey)
+          && page.all("Version").stream()
+              .filter(hasKey)
+              .map(entry -> entry.optional("VersionId"))
+              .toList()
+              .equals(List.of(object.version()));
+    });
   }
 
   @Override
@@ -526,10 +522,9 @@ public final class S3Provider implements Provider {
       }
       try {
         var _ =
-            call(
-                () ->
-                    client.send(
-                        "PUT", target(folder + "/", Optional.empty()), Headers.EMPTY, new byte[0]));
+            call(() ->
+                client.send(
+                    "PUT", target(folder + "/", Optional.empty()), Headers.EMPTY, new byte[0]));
       } catch (RequestRefusedException refused) {
         throw new IOException(hidden + ", which this access key may not create", refused);
       }
@@ -548,14 +543,13 @@ public final class S3Provider implements Provider {
 
   /** Returns the full name of the first version or delete marker whose full name has a prefix. */
   private Optional<String> firstName(String prefix, boolean hasVersions) throws IOException {
-    return call(
-        () -> {
-          var page = listing(prefix, hasVersions, "&max-keys=1");
-          return ENTRY_KINDS.stream()
-              .flatMap(kind -> page.all(kind).stream())
-              .flatMap(element -> decoder(page).apply(element.required("Key")).stream())
-              .findFirst();
-        });
+    return call(() -> {
+      var page = listing(prefix, hasVersions, "&max-keys=1");
+      return ENTRY_KINDS.stream()
+          .flatMap(kind -> page.all(kind).stream())
+          .flatMap(element -> decoder(page).apply(element.required("Key")).stream())
+          .findFirst();
+    });
   }
 
   private static <T> Optional<T> examine(List<Listed> objects, Finder<T> finder)
@@ -611,12 +605,11 @@ public final class S3Provider implements Provider {
     var decoder = decoder(page);
     var objects =
         page.all(hasVersions ? "Version" : "Contents").stream()
-            .flatMap(
-                element ->
-                    decoder
-                        .apply(element.required("Key"))
-                        .flatMap(key -> listed(key, element, prefix))
-                        .stream())
+            .flatMap(element ->
+                decoder
+                    .apply(element.required("Key"))
+                    .flatMap(key -> listed(key, element, prefix))
+                    .stream())
             .toList();
     int entryCount = ENTRY_KINDS.stream().mapToInt(kind -> page.all(kind).size()).sum();
     if (!page.required("IsTruncated").equals("true")) {
@@ -637,10 +630,9 @@ public final class S3Provider implements Provider {
         .filter(entries -> entries.size() > 1 && isEncoded(page))
         .map(List::getFirst)
         .findFirst()
-        .map(
-            first ->
-                parameter("key-marker", decoder(page).apply(first.required("Key")))
-                    + parameter("version-id-marker", first.optional("VersionId")));
+        .map(first ->
+            parameter("key-marker", decoder(page).apply(first.required("Key")))
+                + parameter("version-id-marker", first.optional("VersionId")));
   }
 
   /**
@@ -733,15 +725,14 @@ public final class S3Provider implements Provider {
   public Optional<Instant> lockedUntil(String name, Optional<String> version) throws IOException {
     // The headers of a read would not do, because they are also left out if the key lacks a right.
     try {
-      return call(
-          () -> {
-            var retention = client.document(retentionTarget(name, version));
-            return retention
-                .optional("Mode")
-                .filter("COMPLIANCE"::equals)
-                .flatMap(_ -> retention.optional("RetainUntilDate"))
-                .flatMap(S3Provider::endOfLock);
-          });
+      return call(() -> {
+        var retention = client.document(retentionTarget(name, version));
+        return retention
+            .optional("Mode")
+            .filter("COMPLIANCE"::equals)
+            .flatMap(_ -> retention.optional("RetainUntilDate"))
+            .flatMap(S3Provider::endOfLock);
+      });
     } catch (RequestRefusedException refused) {
       if (NO_LOCK.contains(refused.code())) {
         return Optional.empty();

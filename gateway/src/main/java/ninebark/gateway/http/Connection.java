@@ -181,14 +181,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
       memory.release(TLS_BYTES);
     }
     memory.close();
-    current.ifPresent(
-        exchange ->
-            exchange
-                .incoming()
-                .fail(
-                    new ClientConnectionException(
-                        ClientConnectionException.Kind.DISCONNECTED,
-                        "the client closed the connection")));
+    current.ifPresent(exchange ->
+        exchange
+            .incoming()
+            .fail(
+                new ClientConnectionException(
+                    ClientConnectionException.Kind.DISCONNECTED,
+                    "the client closed the connection")));
     outbound.wake();
   }
 
@@ -220,14 +219,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
           }
         }
         case BODY ->
-            current.ifPresent(
-                exchange ->
-                    exchange
-                        .incoming()
-                        .fail(
-                            new ClientConnectionException(
-                                ClientConnectionException.Kind.TRUNCATED,
-                                "the body ended before its announced length")));
+            current.ifPresent(exchange ->
+                exchange
+                    .incoming()
+                    .fail(
+                        new ClientConnectionException(
+                            ClientConnectionException.Kind.TRUNCATED,
+                            "the body ended before its announced length")));
         case SERVING -> {}
       }
       updateReading();
@@ -302,11 +300,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
     try {
       channel
           .eventLoop()
-          .execute(
-              () -> {
-                change.run();
-                updateReading();
-              });
+          .execute(() -> {
+            change.run();
+            updateReading();
+          });
     } catch (RejectedExecutionException stopped) {
       LOG.debug("a request has outlasted the time that a closing server gives it", stopped);
     }
@@ -570,18 +567,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
     arm(config.internal().writeTimeout().toNanos());
     channel
         .writeAndFlush(out)
-        .addListener(
-            sent -> {
-              if (!sent.isSuccess() || inputClosed) {
-                channel.close();
-              } else {
-                arm(config.internal().lingerTimeout().toNanos());
-                // The response is sent: when connections run out, this connection is closed first.
-                wasServed = false;
-                becomeIdle();
-                shutdownOutput();
-              }
-            });
+        .addListener(sent -> {
+          if (!sent.isSuccess() || inputClosed) {
+            channel.close();
+          } else {
+            arm(config.internal().lingerTimeout().toNanos());
+            // The response is sent: when connections run out, this connection is closed first.
+            wasServed = false;
+            becomeIdle();
+            shutdownOutput();
+          }
+        });
   }
 
   private void finishExchange(Exchange exchange, boolean close) {
@@ -608,28 +604,27 @@ final class Connection extends ChannelInboundHandlerAdapter {
    * client. An upload gets an error response; anything else is closed.
    */
   private void evict() {
-    execute(
-        () -> {
-          if (!memory.isWaitingForClient()) {
-            // The client has sent or read everything in the meantime, so the server no longer
-            // waits for it.
-            memory.cancelEviction();
-            return;
-          }
-          var receiving = current.filter(exchange -> !exchange.incoming().isReceived());
-          if (receiving.isPresent()) {
-            receiving
-                .get()
-                .incoming()
-                .fail(
-                    new ClientConnectionException(
-                        ClientConnectionException.Kind.STALLED,
-                        "the request body arrived more slowly than those of other clients while"
-                            + " memory was short"));
-          } else {
-            channel.close();
-          }
-        });
+    execute(() -> {
+      if (!memory.isWaitingForClient()) {
+        // The client has sent or read everything in the meantime, so the server no longer
+        // waits for it.
+        memory.cancelEviction();
+        return;
+      }
+      var receiving = current.filter(exchange -> !exchange.incoming().isReceived());
+      if (receiving.isPresent()) {
+        receiving
+            .get()
+            .incoming()
+            .fail(
+                new ClientConnectionException(
+                    ClientConnectionException.Kind.STALLED,
+                    "the request body arrived more slowly than those of other clients while"
+                        + " memory was short"));
+      } else {
+        channel.close();
+      }
+    });
   }
 
   private void arm(long nanos) {
@@ -698,15 +693,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   /** Closes the connection to make room for others, unless it is in use again. */
   void closeIdle() {
-    execute(
-        () -> {
-          boolean isIdle = state == State.HEAD || state == State.LINGERING;
-          if (isIdle && outbound.unsentBytes() == 0) {
-            channel.close();
-          } else if (channel.isActive()) {
-            server.keep(this);
-          }
-        });
+    execute(() -> {
+      boolean isIdle = state == State.HEAD || state == State.LINGERING;
+      if (isIdle && outbound.unsentBytes() == 0) {
+        channel.close();
+      } else if (channel.isActive()) {
+        server.keep(this);
+      }
+    });
   }
 
   private void becomeIdle() {
@@ -716,36 +710,33 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   /** Accepts no further request. A connection without a request closes at once. */
   void drain() {
-    execute(
-        () -> {
-          if (state == State.HEAD && !received.isReadable()) {
-            linger(Unpooled.EMPTY_BUFFER);
-          }
-        });
+    execute(() -> {
+      if (state == State.HEAD && !received.isReadable()) {
+        linger(Unpooled.EMPTY_BUFFER);
+      }
+    });
   }
 
   void abort() {
-    execute(
-        () -> {
-          current.ifPresent(exchange -> exchange.incoming().abandon());
-          current.ifPresent(exchange -> memory.release(exchange.reservedBytes()));
-          if (current.isPresent()) {
-            current = Optional.empty();
-            server.requestDone();
-          }
-          state = State.LINGERING;
-          channel.close();
-        });
+    execute(() -> {
+      current.ifPresent(exchange -> exchange.incoming().abandon());
+      current.ifPresent(exchange -> memory.release(exchange.reservedBytes()));
+      if (current.isPresent()) {
+        current = Optional.empty();
+        server.requestDone();
+      }
+      state = State.LINGERING;
+      channel.close();
+    });
   }
 
   void sendContinue() {
-    execute(
-        () -> {
-          if (continuePending && state != State.LINGERING) {
-            channel.writeAndFlush(Unpooled.wrappedBuffer(CONTINUE));
-          }
-          continuePending = false;
-        });
+    execute(() -> {
+      if (continuePending && state != State.LINGERING) {
+        channel.writeAndFlush(Unpooled.wrappedBuffer(CONTINUE));
+      }
+      continuePending = false;
+    });
   }
 
   private boolean mustClose(Exchange exchange) {
@@ -762,11 +753,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
     boolean close = mustClose(exchange);
     var out = ResponseFormat.head(head, length, false, close, body.length);
     out.writeBytes(body);
-    execute(
-        () -> {
-          send(exchange, out);
-          finishExchange(exchange, close);
-        });
+    execute(() -> {
+      send(exchange, out);
+      finishExchange(exchange, close);
+    });
   }
 
   /**
@@ -776,11 +766,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private void send(Exchange exchange, ByteBuf last) {
     channel
         .writeAndFlush(last)
-        .addListener(
-            sent -> {
-              memory.release(exchange.reservedBytes());
-              server.requestDone();
-            });
+        .addListener(sent -> {
+          memory.release(exchange.reservedBytes());
+          server.requestDone();
+        });
   }
 
   void begin(Exchange exchange, ResponseHead head, OptionalLong length, boolean chunked) {
@@ -802,10 +791,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   void finish(Exchange exchange, boolean chunked) {
     boolean close = mustClose(exchange);
     var last = chunked ? Unpooled.wrappedBuffer(LAST_CHUNK) : Unpooled.EMPTY_BUFFER;
-    execute(
-        () -> {
-          send(exchange, last);
-          finishExchange(exchange, close);
-        });
+    execute(() -> {
+      send(exchange, last);
+      finishExchange(exchange, close);
+    });
   }
 }

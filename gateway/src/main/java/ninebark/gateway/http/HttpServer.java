@@ -162,10 +162,8 @@ public final class HttpServer {
     this.listener = bound.channel();
     lengthenSleep(listener.eventLoop());
     long checkSeconds = Activity.CHECK_INTERVAL.toSeconds();
-    certificates.ifPresent(
-        each ->
-            clock.scheduleWithFixedDelay(
-                each::reload, checkSeconds, checkSeconds, TimeUnit.SECONDS));
+    certificates.ifPresent(each ->
+        clock.scheduleWithFixedDelay(each::reload, checkSeconds, checkSeconds, TimeUnit.SECONDS));
   }
 
   /**
@@ -266,10 +264,9 @@ public final class HttpServer {
     Stream.concat(connections.stream(), rejected.stream())
         .mapToLong(connection -> connection.check(now))
         .min()
-        .ifPresent(
-            nanos ->
-                lateCheck =
-                    Optional.of(clock.schedule(this::scheduleCheck, nanos, TimeUnit.NANOSECONDS)));
+        .ifPresent(nanos ->
+            lateCheck =
+                Optional.of(clock.schedule(this::scheduleCheck, nanos, TimeUnit.NANOSECONDS)));
     if (System.nanoTime() - reloadedNanos >= RELOAD_INTERVAL.toNanos()) {
       reloadedNanos = System.nanoTime();
       certificates.ifPresent(ServerCertificates::reload);
@@ -347,12 +344,11 @@ public final class HttpServer {
       }
       ((Channel) message)
           .closeFuture()
-          .addListener(
-              closed -> {
-                if (open.decrementAndGet() < maxOpen && !listener.isAutoRead()) {
-                  listener.setAutoRead(true);
-                }
-              });
+          .addListener(closed -> {
+            if (open.decrementAndGet() < maxOpen && !listener.isAutoRead()) {
+              listener.setAutoRead(true);
+            }
+          });
       if (open.get() < maxOpen && !listener.isAutoRead()) {
         listener.setAutoRead(true);
       }

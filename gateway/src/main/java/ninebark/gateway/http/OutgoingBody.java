@@ -142,11 +142,10 @@ final class OutgoingBody {
     var payload = Unpooled.wrappedBuffer(bytes);
     long startedNanos = System.nanoTime();
     var sent = channel.writeAndFlush(payload);
-    sent.addListener(
-        done -> {
-          release.run();
-          wake();
-        });
+    sent.addListener(done -> {
+      release.run();
+      wake();
+    });
     meanwhile.run();
     await(
         () ->
@@ -213,12 +212,11 @@ final class OutgoingBody {
         lastEncrypted =
             channel
                 .writeAndFlush(piece)
-                .addListener(
-                    _ -> {
-                      memory.release(length);
-                      memory.transferred(length);
-                      wake();
-                    });
+                .addListener(_ -> {
+                  memory.release(length);
+                  memory.transferred(length);
+                  wake();
+                });
       }
       return 0;
     } finally {

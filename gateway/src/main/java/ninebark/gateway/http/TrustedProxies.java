@@ -28,15 +28,13 @@ final class TrustedProxies {
   TrustedProxies(List<String> ranges) {
     this.ranges =
         ranges.stream()
-            .map(
-                text ->
-                    IpRange.parse(text)
-                        .orElseThrow(
-                            () ->
-                                new IllegalArgumentException(
-                                    "trusted-proxies: found '"
-                                        + text
-                                        + "', expected an address or a range such as 10.0.0.0/8")))
+            .map(text ->
+                IpRange.parse(text)
+                    .orElseThrow(() ->
+                        new IllegalArgumentException(
+                            "trusted-proxies: found '"
+                                + text
+                                + "', expected an address or a range such as 10.0.0.0/8")))
             .toList();
   }
 

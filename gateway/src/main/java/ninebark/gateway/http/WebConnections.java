@@ -206,14 +206,13 @@ public final class WebConnections implements AutoCloseable {
     // Netty's own wait uses a monitor, which would make simulations depend on a real thread.
     var connected = new CompletableFuture<Connection>();
     var _ =
-        connecting.addListener(
-            result -> {
-              if (result.isSuccess()) {
-                connected.complete(connection);
-              } else {
-                connected.completeExceptionally(result.cause());
-              }
-            });
+        connecting.addListener(result -> {
+          if (result.isSuccess()) {
+            connected.complete(connection);
+          } else {
+            connected.completeExceptionally(result.cause());
+          }
+        });
     try {
       return connected.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException failure) {

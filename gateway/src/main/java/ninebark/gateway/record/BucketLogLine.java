@@ -132,24 +132,23 @@ public record BucketLogLine(
     var store = new Principal.Service(LIFECYCLE, bucket.name().value(), bucket.owner());
     var version = done.marker().or(done::version).filter(id -> !id.equals(VersionId.NULL));
     return nameOf(done)
-        .map(
-            name ->
-                new BucketLogLine(
-                    bucket,
-                    done.time(),
-                    new Sender(
-                        Optional.empty(), store, Optional.empty(), Optional.empty(), Headers.EMPTY),
-                    RequestIds.next(),
-                    name,
-                    done.key().value(),
-                    "",
-                    -1,
-                    "",
-                    -1,
-                    done.version().isPresent() ? done.bytes() : -1,
-                    -1,
-                    -1,
-                    version.map(VersionId::text).orElse("")));
+        .map(name ->
+            new BucketLogLine(
+                bucket,
+                done.time(),
+                new Sender(
+                    Optional.empty(), store, Optional.empty(), Optional.empty(), Headers.EMPTY),
+                RequestIds.next(),
+                name,
+                done.key().value(),
+                "",
+                -1,
+                "",
+                -1,
+                done.version().isPresent() ? done.bytes() : -1,
+                -1,
+                -1,
+                version.map(VersionId::text).orElse("")));
   }
 
   private static Optional<String> nameOf(ExecutedAction done) {

@@ -27,16 +27,15 @@ public record RequestAudit(AuditLog log) {
                 .filter("true"::equalsIgnoreCase)
                 .isPresent();
     AuditRules.decision(isAdministrative, accessRecord.status, accessRecord.errorCode)
-        .ifPresent(
-            decision ->
-                add(
-                    accessRecord,
-                    exchange,
-                    accessRecord.principal,
-                    "s3:" + accessRecord.label(),
-                    Map.of(),
-                    decision,
-                    accessRecord.errorCode));
+        .ifPresent(decision ->
+            add(
+                accessRecord,
+                exchange,
+                accessRecord.principal,
+                "s3:" + accessRecord.label(),
+                Map.of(),
+                decision,
+                accessRecord.errorCode));
   }
 
   /**
@@ -57,16 +56,15 @@ public record RequestAudit(AuditLog log) {
     accessRecord.isAudited = true;
     accessRecord.otherAction = Optional.of(requested.name());
     AuditRules.decision(requested.isAdministrative(), accessRecord.status, call.error())
-        .ifPresent(
-            decision ->
-                add(
-                    accessRecord,
-                    exchange,
-                    call.principal(),
-                    requested.name(),
-                    requested.parameters(),
-                    decision,
-                    call.error()));
+        .ifPresent(decision ->
+            add(
+                accessRecord,
+                exchange,
+                call.principal(),
+                requested.name(),
+                requested.parameters(),
+                decision,
+                call.error()));
   }
 
   private void add(

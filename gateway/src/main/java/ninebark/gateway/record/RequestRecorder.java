@@ -166,15 +166,10 @@ public final class RequestRecorder {
       accessRecord
           .existingBucket
           .filter(BucketLogs::areKeptFor)
-          .ifPresent(
-              bucket ->
-                  bucketLogs.add(
-                      BucketLogLine.of(
-                          bucket,
-                          accessRecord,
-                          exchange,
-                          clock.instant().minusNanos(nanos),
-                          nanos)));
+          .ifPresent(bucket ->
+              bucketLogs.add(
+                  BucketLogLine.of(
+                      bucket, accessRecord, exchange, clock.instant().minusNanos(nanos), nanos)));
       slowRequests.ended(accessRecord, trace, exchange.startedNanos(), nanos);
       if (parent.isEmpty() || accessRecord.principal instanceof Principal.Authenticated) {
         trace.end(accessRecord.name(), this::attributes);

@@ -52,11 +52,10 @@ public final class RunningReads {
   /** Returns the contents that are being sent. */
   public List<Content> sending() {
     return reads.values().stream()
-        .flatMap(
-            read ->
-                read instanceof Read.Sending(var content)
-                    ? content.stream()
-                    : Optional.<Content>empty().stream())
+        .flatMap(read ->
+            read instanceof Read.Sending(var content)
+                ? content.stream()
+                : Optional.<Content>empty().stream())
         .toList();
   }
 }

@@ -13,11 +13,10 @@ class ParallelKeysTest {
   void work_that_was_interrupted_is_not_finished() throws Exception {
     var began = new CountDownLatch(1);
     try (var keys = new ParallelKeys(1)) {
-      keys.start(
-          () -> {
-            began.countDown();
-            new CountDownLatch(1).await();
-          });
+      keys.start(() -> {
+        began.countDown();
+        new CountDownLatch(1).await();
+      });
       began.await();
 
       Thread.currentThread().interrupt();

@@ -90,13 +90,12 @@ class AclTest {
     var response = http.get(target + "?acl");
     assertThat(response.status()).isEqualTo(200);
     return response.xml().child("AccessControlList").orElseThrow().all("Grant").stream()
-        .map(
-            grant -> {
-              var grantee = grant.child("Grantee").orElseThrow();
-              return grantee.optional("ID").orElseGet(() -> grantee.required("URI"))
-                  + " "
-                  + grant.required("Permission");
-            })
+        .map(grant -> {
+          var grantee = grant.child("Grantee").orElseThrow();
+          return grantee.optional("ID").orElseGet(() -> grantee.required("URI"))
+              + " "
+              + grant.required("Permission");
+        })
         .toList();
   }
 

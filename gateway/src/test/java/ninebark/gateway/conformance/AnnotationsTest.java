@@ -68,13 +68,12 @@ class AnnotationsTest {
       assertThat(put.key()).isEqualTo("sdk");
       assertThat(put.annotationName()).isEqualTo("labels");
       var got =
-          s3.getObjectAnnotationAsBytes(
-              request ->
-                  request
-                      .bucket("notes")
-                      .key("sdk")
-                      .annotationName("labels")
-                      .checksumMode(ChecksumMode.ENABLED));
+          s3.getObjectAnnotationAsBytes(request ->
+              request
+                  .bucket("notes")
+                  .key("sdk")
+                  .annotationName("labels")
+                  .checksumMode(ChecksumMode.ENABLED));
       assertThat(got.asUtf8String()).isEqualTo("{\"cat\": 0.9}");
       assertThat(got.response().eTag()).isEqualTo(put.eTag());
       var list = s3.listObjectAnnotations(request -> request.bucket("notes").key("sdk"));
@@ -85,10 +84,9 @@ class AnnotationsTest {
       assertThat(list.annotationCount()).isEqualTo(1);
       s3.deleteObjectAnnotation(
           request -> request.bucket("notes").key("sdk").annotationName("labels"));
-      assertThatThrownBy(
-              () ->
-                  s3.getObjectAnnotationAsBytes(
-                      request -> request.bucket("notes").key("sdk").annotationName("labels")))
+      assertThatThrownBy(() ->
+              s3.getObjectAnnotationAsBytes(
+                  request -> request.bucket("notes").key("sdk").annotationName("labels")))
           .isInstanceOf(NoSuchAnnotationException.class);
     }
   }

@@ -37,15 +37,14 @@ class BucketLoggingTest {
   @BeforeAll
   static void open() {
     store =
-        TestStore.start(
-            config ->
+        TestStore.start(config ->
+            Changed.with(
+                config,
+                "limits",
                 Changed.with(
-                    config,
-                    "limits",
-                    Changed.with(
-                        config.limits(),
-                        "internal",
-                        Changed.with(config.limits().internal(), "logDelay", Duration.ZERO))));
+                    config.limits(),
+                    "internal",
+                    Changed.with(config.limits().internal(), "logDelay", Duration.ZERO))));
     root = SignedHttp.root(store);
     for (var bucket : List.of("watched", "logs")) {
       assertThat(root.put("/" + bucket, "").status()).isEqualTo(200);
@@ -168,12 +167,11 @@ class BucketLoggingTest {
     root.get("/watched/partitioned");
     var _ = lineOf("partitioned");
     assertThat(names())
-        .anyMatch(
-            name ->
-                name.matches(
-                    "web-days/"
-                        + TestStore.ROOT.number()
-                        + "/us-east-1/watched/\\d{4}/\\d\\d/\\d\\d/\\d{4}-\\d\\d-\\d\\d-00-00-00-.*"));
+        .anyMatch(name ->
+            name.matches(
+                "web-days/"
+                    + TestStore.ROOT.number()
+                    + "/us-east-1/watched/\\d{4}/\\d\\d/\\d\\d/\\d{4}-\\d\\d-\\d\\d-00-00-00-.*"));
   }
 
   @Test
@@ -200,11 +198,10 @@ class BucketLoggingTest {
     assertThat(root.put("/watched?logging", logging("logs", "web/", "")).status()).isEqualTo(200);
     var lostBefore = store.count("ninebark.s3.bucketlogs.lost");
     assertThat(root.delete("/logs?policy").status()).isEqualTo(204);
-    Waiting.await(
-        () -> {
-          root.get("/watched/unlogged");
-          return store.deliveryProblems().stream().anyMatch(each -> each.contains("watched"));
-        });
+    Waiting.await(() -> {
+      root.get("/watched/unlogged");
+      return store.deliveryProblems().stream().anyMatch(each -> each.contains("watched"));
+    });
     Waiting.await(() -> store.count("ninebark.s3.bucketlogs.lost") > lostBefore);
     assertThat(store.deliveryProblems())
         .filteredOn(each -> each.contains("watched"))
@@ -233,13 +230,11 @@ class BucketLoggingTest {
     assertThat(other.put("/taken", "").status()).isEqualTo(200);
     assertThat(other.put("/taken?policy", policy).status()).isEqualTo(204);
 
-    Waiting.await(
-        () -> {
-          root.get("/private/secret");
-          assertThat(other.get("/taken?list-type=2").xml().all("Contents")).isEmpty();
-          return store.deliveryProblems().stream()
-              .anyMatch(each -> each.contains("another account"));
-        });
+    Waiting.await(() -> {
+      root.get("/private/secret");
+      assertThat(other.get("/taken?list-type=2").xml().all("Contents")).isEmpty();
+      return store.deliveryProblems().stream().anyMatch(each -> each.contains("another account"));
+    });
     assertThat(root.put("/private?logging", "<BucketLoggingStatus/>").status()).isEqualTo(200);
   }
 

@@ -653,10 +653,10 @@ class BucketPolicyTest {
     owner.delete("/repeated?publicAccessBlock");
     var policy =
         """
-      {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject",
-       "Resource": "arn:aws:s3:::repeated/*",
-       "Condition": {"StringLike": {"s3:x-amz-grant-read": "*AllUsers*"}}}}
-      """;
+        {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject",
+         "Resource": "arn:aws:s3:::repeated/*",
+         "Condition": {"StringLike": {"s3:x-amz-grant-read": "*AllUsers*"}}}}
+        """;
     assertThat(owner.put("/repeated?policy", policy).status()).isEqualTo(204);
     var harmless = "x-amz-grant-read: id=" + TestStore.OTHER;
     var everyone = "x-amz-grant-read: uri=http://acs.amazonaws.com/groups/global/AllUsers";

@@ -396,11 +396,10 @@ class ChecksumsTest {
 
   private static Stream<Arguments> choices() {
     return Arrays.stream(Algorithm.values())
-        .flatMap(
-            algorithm ->
-                Arrays.stream(Kind.values())
-                    .filter(kind -> Checksums.supports(algorithm, kind))
-                    .map(kind -> Arguments.of(algorithm, kind)));
+        .flatMap(algorithm ->
+            Arrays.stream(Kind.values())
+                .filter(kind -> Checksums.supports(algorithm, kind))
+                .map(kind -> Arguments.of(algorithm, kind)));
   }
 
   @ParameterizedTest

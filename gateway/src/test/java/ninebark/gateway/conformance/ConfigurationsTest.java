@@ -170,12 +170,11 @@ class ConfigurationsTest {
             .filter(filter -> filter.prefix("logs/"))
             .expiration(expiration -> expiration.days(30))
             .build();
-    s3.putBucketLifecycleConfiguration(
-        put ->
-            put.bucket(BUCKET)
-                .transitionDefaultMinimumObjectSize(
-                    TransitionDefaultMinimumObjectSize.VARIES_BY_STORAGE_CLASS)
-                .lifecycleConfiguration(lifecycle -> lifecycle.rules(rule)));
+    s3.putBucketLifecycleConfiguration(put ->
+        put.bucket(BUCKET)
+            .transitionDefaultMinimumObjectSize(
+                TransitionDefaultMinimumObjectSize.VARIES_BY_STORAGE_CLASS)
+            .lifecycleConfiguration(lifecycle -> lifecycle.rules(rule)));
     var read = s3.getBucketLifecycleConfiguration(get -> get.bucket(BUCKET));
     assertThat(read.rules()).containsExactly(rule);
     assertThat(read.transitionDefaultMinimumObjectSize())

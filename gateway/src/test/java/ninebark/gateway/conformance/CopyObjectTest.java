@@ -33,10 +33,9 @@ class CopyObjectTest {
   @BeforeAll
   static void open() {
     store =
-        TestStore.start(
-            config ->
-                Changed.with(
-                    config, "limits", Changed.with(config.limits(), "maxPutBytes", LARGEST_COPY)));
+        TestStore.start(config ->
+            Changed.with(
+                config, "limits", Changed.with(config.limits(), "maxPutBytes", LARGEST_COPY)));
     http = SignedHttp.root(store);
     TestBuckets.make(http, "copies");
     TestBuckets.make(http, "elsewhere");
@@ -573,13 +572,12 @@ class CopyObjectTest {
     var stop = new AtomicBoolean();
     var writer =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  for (int i = 0; !stop.get(); i++) {
-                    var letter = i % 2 == 0 ? "b" : "a";
-                    put("/copies/busy", letter.repeat(20_000), "x-amz-meta-letter: " + letter);
-                  }
-                });
+            .start(() -> {
+              for (int i = 0; !stop.get(); i++) {
+                var letter = i % 2 == 0 ? "b" : "a";
+                put("/copies/busy", letter.repeat(20_000), "x-amz-meta-letter: " + letter);
+              }
+            });
     for (int i = 0; i < 30; i++) {
       copied("copies/busy", "/copies/busy-2");
       var got = http.get("/copies/busy-2");

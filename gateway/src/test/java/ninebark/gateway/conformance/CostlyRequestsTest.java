@@ -109,9 +109,8 @@ class CostlyRequestsTest {
         "\"Resource\":" + patterns(700, number -> "arn:aws:s3:::many/*." + number));
     var keys =
         IntStream.range(0, 1_000)
-            .mapToObj(
-                number ->
-                    "<Object><Key>%s%d</Key></Object>".formatted("folder/".repeat(20), number))
+            .mapToObj(number ->
+                "<Object><Key>%s%d</Key></Object>".formatted("folder/".repeat(20), number))
             .collect(Collectors.joining());
 
     var document = "<Delete>" + keys + "</Delete>";

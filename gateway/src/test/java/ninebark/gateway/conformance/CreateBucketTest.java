@@ -27,15 +27,12 @@ class CreateBucketTest {
     store = TestStore.start();
     legacy = TestStore.start(config -> Changed.with(config, "legacyBucketDefaults", true));
     frankfurt =
-        TestStore.start(
-            config ->
+        TestStore.start(config ->
+            Changed.with(
+                config,
+                "limits",
                 Changed.with(
-                    config,
-                    "limits",
-                    Changed.with(
-                        Changed.with(config.limits(), "region", "eu-central-1"),
-                        "anyRegion",
-                        false)));
+                    Changed.with(config.limits(), "region", "eu-central-1"), "anyRegion", false)));
   }
 
   @AfterAll

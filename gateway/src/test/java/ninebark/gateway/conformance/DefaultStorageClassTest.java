@@ -53,9 +53,9 @@ class DefaultStorageClassTest {
 
   private static String policy(String bucket, String action) {
     return """
-        {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "%s",
-         "Principal": {"AWS": "%s"}, "Resource": "arn:aws:s3:::%s"}]}
-        """
+    {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "%s",
+     "Principal": {"AWS": "%s"}, "Resource": "arn:aws:s3:::%s"}]}
+    """
         .formatted(action, TestStore.OTHER.value(), bucket);
   }
 

@@ -43,12 +43,11 @@ class EncryptionTest {
   static void open() throws IOException {
     // The client counts as a proxy that received the requests by HTTPS.
     store =
-        TestStore.start(
-            config ->
-                Changed.with(
-                    config,
-                    "http",
-                    Changed.with(config.http(), "trustedProxies", List.of("127.0.0.1"))));
+        TestStore.start(config ->
+            Changed.with(
+                config,
+                "http",
+                Changed.with(config.http(), "trustedProxies", List.of("127.0.0.1"))));
     http = SignedHttp.root(store);
     http.put("/encrypted", "");
   }

@@ -546,9 +546,9 @@ class EndedRightsTest {
         target.equals("?versioning")
             ? "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>"
             : """
-              <LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>
-                <Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>
-              """;
+            <LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>
+              <Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>
+            """;
 
     var response = slowly("PUT", bucket + target, body, this::enableMfaDelete);
 

@@ -271,10 +271,9 @@ class HostileDocumentsTest {
 
   static Stream<Arguments> takersAndAttacks() {
     return endpoints().stream()
-        .flatMap(
-            endpoint ->
-                attacks(endpoint.root(), endpoint.good()).stream()
-                    .map(attack -> Arguments.of(endpoint, attack.name(), attack.document())));
+        .flatMap(endpoint ->
+            attacks(endpoint.root(), endpoint.good()).stream()
+                .map(attack -> Arguments.of(endpoint, attack.name(), attack.document())));
   }
 
   @ParameterizedTest(name = "{0}: {1}")
@@ -293,15 +292,14 @@ class HostileDocumentsTest {
   @Test
   void oversized_documents_are_refused_unread() {
     try (var narrow =
-        TestStore.start(
-            config ->
+        TestStore.start(config ->
+            Changed.with(
+                config,
+                "limits",
                 Changed.with(
-                    config,
-                    "limits",
-                    Changed.with(
-                        config.limits(),
-                        "internal",
-                        Changed.with(config.limits().internal(), "maxDocumentBytes", 64 << 10))))) {
+                    config.limits(),
+                    "internal",
+                    Changed.with(config.limits().internal(), "maxDocumentBytes", 64 << 10))))) {
       var owner = SignedHttp.root(narrow);
       assertThat(owner.put("/hostile", "", "x-amz-object-ownership: ObjectWriter").status())
           .isEqualTo(200);

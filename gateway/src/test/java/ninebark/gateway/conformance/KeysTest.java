@@ -232,11 +232,9 @@ class KeysTest {
       }
       var sorted =
           keys.stream()
-              .sorted(
-                  (one, other) ->
-                      Arrays.compareUnsigned(
-                          one.getBytes(StandardCharsets.UTF_8),
-                          other.getBytes(StandardCharsets.UTF_8)))
+              .sorted((one, other) ->
+                  Arrays.compareUnsigned(
+                      one.getBytes(StandardCharsets.UTF_8), other.getBytes(StandardCharsets.UTF_8)))
               .toList();
       assertThat(listed("/keys?list-type=2&encoding-type=url")).isEqualTo(sorted);
       assertThat(listed("/keys?list-type=2&encoding-type=url&start-after=" + enc("b\uffee")))

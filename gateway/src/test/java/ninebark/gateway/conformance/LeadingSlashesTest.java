@@ -20,12 +20,11 @@ class LeadingSlashesTest {
   @BeforeAll
   static void open() {
     store =
-        TestStore.start(
-            config ->
-                Changed.with(
-                    config,
-                    "minioCompatibility",
-                    new MinioCompatibility(true, List.of(), false, true, false, Optional.empty())));
+        TestStore.start(config ->
+            Changed.with(
+                config,
+                "minioCompatibility",
+                new MinioCompatibility(true, List.of(), false, true, false, Optional.empty())));
     http = SignedHttp.root(store);
   }
 
@@ -64,10 +63,9 @@ class LeadingSlashesTest {
 
     http.delete("/places//a");
     try (var s3 = store.sdk()) {
-      s3.deleteObjects(
-          r ->
-              r.bucket("places")
-                  .delete(all -> all.objects(ObjectIdentifier.builder().key("/b").build())));
+      s3.deleteObjects(r ->
+          r.bucket("places")
+              .delete(all -> all.objects(ObjectIdentifier.builder().key("/b").build())));
     }
     assertThat(keys("places")).containsExactly("d", "e");
   }

@@ -43,36 +43,30 @@ class LifecycleHeadersTest {
     store = TestStore.start();
     s3 = store.sdk();
     s3.createBucket(create -> create.bucket(BUCKET));
-    s3.putBucketLifecycleConfiguration(
-        put ->
-            put.bucket(BUCKET)
-                .lifecycleConfiguration(
-                    all ->
-                        all.rules(
-                            rule("late")
-                                .filter(f -> f.prefix(""))
-                                .expiration(e -> e.days(90))
-                                .build(),
-                            rule("old logs")
-                                .filter(f -> f.prefix("logs/"))
-                                .expiration(e -> e.days(3))
-                                .abortIncompleteMultipartUpload(a -> a.daysAfterInitiation(7))
-                                .build(),
-                            rule("red")
-                                .filter(
-                                    f -> f.tag(Tag.builder().key("colour").value("red").build()))
-                                .expiration(e -> e.days(1))
-                                .build(),
-                            rule("large")
-                                .filter(f -> f.objectSizeGreaterThan(100L))
-                                .expiration(e -> e.days(2))
-                                .build(),
-                            LifecycleRule.builder()
-                                .id("off")
-                                .status(ExpirationStatus.DISABLED)
-                                .filter(f -> f.prefix(""))
-                                .expiration(e -> e.days(1))
-                                .build())));
+    s3.putBucketLifecycleConfiguration(put ->
+        put.bucket(BUCKET)
+            .lifecycleConfiguration(all ->
+                all.rules(
+                    rule("late").filter(f -> f.prefix("")).expiration(e -> e.days(90)).build(),
+                    rule("old logs")
+                        .filter(f -> f.prefix("logs/"))
+                        .expiration(e -> e.days(3))
+                        .abortIncompleteMultipartUpload(a -> a.daysAfterInitiation(7))
+                        .build(),
+                    rule("red")
+                        .filter(f -> f.tag(Tag.builder().key("colour").value("red").build()))
+                        .expiration(e -> e.days(1))
+                        .build(),
+                    rule("large")
+                        .filter(f -> f.objectSizeGreaterThan(100L))
+                        .expiration(e -> e.days(2))
+                        .build(),
+                    LifecycleRule.builder()
+                        .id("off")
+                        .status(ExpirationStatus.DISABLED)
+                        .filter(f -> f.prefix(""))
+                        .expiration(e -> e.days(1))
+                        .build())));
   }
 
   private static LifecycleRule.Builder rule(String id) {
@@ -118,12 +112,11 @@ class LifecycleHeadersTest {
         2,
         "large");
     var copied =
-        s3.copyObject(
-            r ->
-                r.sourceBucket(BUCKET)
-                    .sourceKey("logs/red")
-                    .destinationBucket(BUCKET)
-                    .destinationKey("copy"));
+        s3.copyObject(r ->
+            r.sourceBucket(BUCKET)
+                .sourceKey("logs/red")
+                .destinationBucket(BUCKET)
+                .destinationKey("copy"));
     assertExpires(copied.expiration(), 1, "red");
     s3.putObjectTagging(r -> r.bucket(BUCKET).key("copy").tagging(t -> t.tagSet(List.of())));
     assertExpires(s3.headObject(r -> r.bucket(BUCKET).key("copy")).expiration(), 90, "late");
@@ -142,15 +135,12 @@ class LifecycleHeadersTest {
     assertThat(parts.abortDate()).isEqualTo(created.abortDate());
     assertThat(parts.abortRuleId()).isEqualTo("old%20logs");
     var done =
-        s3.completeMultipartUpload(
-            r ->
-                r.bucket(BUCKET)
-                    .key("logs/m")
-                    .uploadId(created.uploadId())
-                    .multipartUpload(
-                        m ->
-                            m.parts(
-                                CompletedPart.builder().partNumber(1).eTag(part.eTag()).build())));
+        s3.completeMultipartUpload(r ->
+            r.bucket(BUCKET)
+                .key("logs/m")
+                .uploadId(created.uploadId())
+                .multipartUpload(
+                    m -> m.parts(CompletedPart.builder().partNumber(1).eTag(part.eTag()).build())));
     assertExpires(done.expiration(), 3, "old%20logs");
     var other = s3.createMultipartUpload(r -> r.bucket(BUCKET).key("m"));
     assertThat(other.abortDate()).isNull();
@@ -161,23 +151,15 @@ class LifecycleHeadersTest {
   void only_current_versions_return_an_expiration() {
     var bucket = "aging-versions";
     s3.createBucket(create -> create.bucket(bucket));
-    s3.putBucketVersioning(
-        r ->
-            r.bucket(bucket)
-                .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
+    s3.putBucketVersioning(r ->
+        r.bucket(bucket).versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
     assertThat(s3.putObject(r -> r.bucket(bucket).key("k"), BODY).expiration())
         .as("no rules")
         .isNull();
-    s3.putBucketLifecycleConfiguration(
-        put ->
-            put.bucket(bucket)
-                .lifecycleConfiguration(
-                    all ->
-                        all.rules(
-                            rule("e")
-                                .filter(f -> f.prefix(""))
-                                .expiration(e -> e.days(1))
-                                .build())));
+    s3.putBucketLifecycleConfiguration(put ->
+        put.bucket(bucket)
+            .lifecycleConfiguration(all ->
+                all.rules(rule("e").filter(f -> f.prefix("")).expiration(e -> e.days(1)).build())));
     var version = s3.putObject(r -> r.bucket(bucket).key("k"), BODY).versionId();
     assertThat(s3.headObject(r -> r.bucket(bucket).key("k")).expiration()).isNotNull();
     s3.putObject(r -> r.bucket(bucket).key("k"), BODY);
@@ -193,12 +175,11 @@ class LifecycleHeadersTest {
     s3.createBucket(create -> create.bucket(bucket));
     var rules =
         IntStream.range(0, 1_000)
-            .mapToObj(
-                i ->
-                    rule("rule-" + i)
-                        .filter(f -> f.prefix("folder-" + i + "/"))
-                        .expiration(e -> e.days(1 + i))
-                        .build())
+            .mapToObj(i ->
+                rule("rule-" + i)
+                    .filter(f -> f.prefix("folder-" + i + "/"))
+                    .expiration(e -> e.days(1 + i))
+                    .build())
             .toList();
     s3.putBucketLifecycleConfiguration(
         put -> put.bucket(bucket).lifecycleConfiguration(all -> all.rules(rules)));

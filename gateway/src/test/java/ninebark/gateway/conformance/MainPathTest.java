@@ -78,12 +78,11 @@ class MainPathTest {
   void an_object_is_put_copied_read_and_deleted() {
     var body = random(40_000);
     put("one", body);
-    s3.copyObject(
-        copy ->
-            copy.sourceBucket("main-path")
-                .sourceKey("one")
-                .destinationBucket("main-path")
-                .destinationKey("two"));
+    s3.copyObject(copy ->
+        copy.sourceBucket("main-path")
+            .sourceKey("one")
+            .destinationBucket("main-path")
+            .destinationKey("two"));
     s3.deleteObject(delete -> delete.bucket("main-path").key("one"));
     assertThat(get("two")).isEqualTo(body);
     assertThat(s3.headObject(head -> head.bucket("main-path").key("two")).contentLength())
@@ -124,33 +123,30 @@ class MainPathTest {
             part -> part.bucket("main-path").key("parts").uploadId(upload).partNumber(1),
             RequestBody.fromBytes(first));
     var two =
-        s3.uploadPartCopy(
-            part ->
-                part.sourceBucket("main-path")
-                    .sourceKey("source")
-                    .destinationBucket("main-path")
-                    .destinationKey("parts")
-                    .uploadId(upload)
-                    .partNumber(2));
+        s3.uploadPartCopy(part ->
+            part.sourceBucket("main-path")
+                .sourceKey("source")
+                .destinationBucket("main-path")
+                .destinationKey("parts")
+                .uploadId(upload)
+                .partNumber(2));
     assertThat(s3.listParts(list -> list.bucket("main-path").key("parts").uploadId(upload)).parts())
         .hasSize(2);
     assertThat(s3.listMultipartUploads(list -> list.bucket("main-path")).uploads())
         .extracting("key")
         .contains("parts");
-    s3.completeMultipartUpload(
-        complete ->
-            complete
-                .bucket("main-path")
-                .key("parts")
-                .uploadId(upload)
-                .multipartUpload(
-                    list ->
-                        list.parts(
-                            CompletedPart.builder().partNumber(1).eTag(one.eTag()).build(),
-                            CompletedPart.builder()
-                                .partNumber(2)
-                                .eTag(two.copyPartResult().eTag())
-                                .build())));
+    s3.completeMultipartUpload(complete ->
+        complete
+            .bucket("main-path")
+            .key("parts")
+            .uploadId(upload)
+            .multipartUpload(list ->
+                list.parts(
+                    CompletedPart.builder().partNumber(1).eTag(one.eTag()).build(),
+                    CompletedPart.builder()
+                        .partNumber(2)
+                        .eTag(two.copyPartResult().eTag())
+                        .build())));
     assertThat(get("parts")).hasSize(first.length + second.length).endsWith(second);
 
     var aborted =

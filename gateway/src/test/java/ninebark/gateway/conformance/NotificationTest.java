@@ -161,11 +161,10 @@ class NotificationTest {
   }
 
   private void notify(String bucket, Event... events) {
-    s3.putBucketNotificationConfiguration(
-        put ->
-            put.bucket(bucket)
-                .notificationConfiguration(
-                    all -> all.queueConfigurations(rule().events(events).build())));
+    s3.putBucketNotificationConfiguration(put ->
+        put.bucket(bucket)
+            .notificationConfiguration(
+                all -> all.queueConfigurations(rule().events(events).build())));
   }
 
   private static QueueConfiguration.Builder rule() {
@@ -209,30 +208,24 @@ class NotificationTest {
         Event.S3_OBJECT_TAGGING,
         Event.S3_OBJECT_ACL_PUT);
     put("a b/ü+.txt", "four");
-    s3.copyObject(
-        copy ->
-            copy.sourceBucket(BUCKET)
-                .sourceKey("a b/ü+.txt")
-                .destinationBucket(BUCKET)
-                .destinationKey("copy"));
-    s3.putObjectTagging(
-        put ->
-            put.bucket(BUCKET)
-                .key("copy")
-                .tagging(tags -> tags.tagSet(Tag.builder().key("k").value("v").build())));
+    s3.copyObject(copy ->
+        copy.sourceBucket(BUCKET)
+            .sourceKey("a b/ü+.txt")
+            .destinationBucket(BUCKET)
+            .destinationKey("copy"));
+    s3.putObjectTagging(put ->
+        put.bucket(BUCKET)
+            .key("copy")
+            .tagging(tags -> tags.tagSet(Tag.builder().key("k").value("v").build())));
     s3.deleteObjectTagging(delete -> delete.bucket(BUCKET).key("copy"));
     s3.deleteObject(delete -> delete.bucket(BUCKET).key("copy"));
     s3.deleteObject(delete -> delete.bucket(BUCKET).key("there is none"));
-    s3.putBucketVersioning(
-        put ->
-            put.bucket(BUCKET)
-                .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
-    s3.deleteObjects(
-        delete ->
-            delete
-                .bucket(BUCKET)
-                .delete(
-                    keys -> keys.objects(ObjectIdentifier.builder().key("a b/ü+.txt").build())));
+    s3.putBucketVersioning(put ->
+        put.bucket(BUCKET).versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
+    s3.deleteObjects(delete ->
+        delete
+            .bucket(BUCKET)
+            .delete(keys -> keys.objects(ObjectIdentifier.builder().key("a b/ü+.txt").build())));
     var records = awaitRecords(6);
     assertThat(records)
         .extracting(NotificationTest::summary)
@@ -258,22 +251,18 @@ class NotificationTest {
 
   @Test
   void only_keys_with_the_prefix_and_the_suffix_of_the_rule_are_sent() throws Exception {
-    s3.putBucketNotificationConfiguration(
-        put ->
-            put.bucket(BUCKET)
-                .notificationConfiguration(
-                    all ->
-                        all.queueConfigurations(
-                            rule()
-                                .events(Event.S3_OBJECT_CREATED)
-                                .filter(
-                                    filter ->
-                                        filter.key(
-                                            key ->
-                                                key.filterRules(
-                                                    filter(FilterRuleName.PREFIX, "in/"),
-                                                    filter(FilterRuleName.SUFFIX, ".jpg"))))
-                                .build())));
+    s3.putBucketNotificationConfiguration(put ->
+        put.bucket(BUCKET)
+            .notificationConfiguration(all ->
+                all.queueConfigurations(
+                    rule()
+                        .events(Event.S3_OBJECT_CREATED)
+                        .filter(filter ->
+                            filter.key(key ->
+                                key.filterRules(
+                                    filter(FilterRuleName.PREFIX, "in/"),
+                                    filter(FilterRuleName.SUFFIX, ".jpg"))))
+                        .build())));
     put("in/a.png", "");
     put("out/a.jpg", "");
     put("in/a.jpg", "");
@@ -362,16 +351,14 @@ class NotificationTest {
 
   @Test
   void a_web_server_can_get_several_records_in_a_message() throws Exception {
-    s3.putBucketNotificationConfiguration(
-        put ->
-            put.bucket(BUCKET)
-                .notificationConfiguration(
-                    all ->
-                        all.queueConfigurations(
-                            rule()
-                                .queueArn("arn:minio:sqs::many:webhook")
-                                .events(Event.S3_OBJECT_CREATED)
-                                .build())));
+    s3.putBucketNotificationConfiguration(put ->
+        put.bucket(BUCKET)
+            .notificationConfiguration(all ->
+                all.queueConfigurations(
+                    rule()
+                        .queueArn("arn:minio:sqs::many:webhook")
+                        .events(Event.S3_OBJECT_CREATED)
+                        .build())));
     // The receiver is slow until all changes wait. If it failed, changes could arrive twice.
     receiverMayRespond = new CompletableFuture<>();
     try {
@@ -479,24 +466,20 @@ class NotificationTest {
   @Test
   void a_web_server_that_cannot_be_reached_is_refused() {
     var skipping = rule().queueArn("arn:minio:sqs::gone:webhook").events(Event.S3_OBJECT_CREATED);
-    assertThatThrownBy(
-            () ->
-                s3.putBucketNotificationConfiguration(
-                    put ->
-                        put.bucket(BUCKET)
-                            .notificationConfiguration(
-                                all -> all.queueConfigurations(skipping.build()))))
+    assertThatThrownBy(() ->
+            s3.putBucketNotificationConfiguration(put ->
+                put.bucket(BUCKET)
+                    .notificationConfiguration(all -> all.queueConfigurations(skipping.build()))))
         .isInstanceOf(S3Exception.class)
         .hasMessageContaining("Unable to validate");
     assertThat(
             s3.getBucketNotificationConfiguration(get -> get.bucket(BUCKET))
                 .hasQueueConfigurations())
         .isFalse();
-    s3.putBucketNotificationConfiguration(
-        put ->
-            put.bucket(BUCKET)
-                .skipDestinationValidation(true)
-                .notificationConfiguration(all -> all.queueConfigurations(skipping.build())));
+    s3.putBucketNotificationConfiguration(put ->
+        put.bucket(BUCKET)
+            .skipDestinationValidation(true)
+            .notificationConfiguration(all -> all.queueConfigurations(skipping.build())));
     assertThat(
             s3.getBucketNotificationConfiguration(get -> get.bucket(BUCKET)).queueConfigurations())
         .containsExactly(skipping.build());
@@ -583,15 +566,13 @@ class NotificationTest {
         put -> put.bucket(locked).key("key").storageClass("GLACIER"), RequestBody.fromString("x"));
     assertThat(http.put("/" + locked + "/key?annotation&annotationName=note", "text").outcome())
         .isEqualTo("200");
-    s3.putObjectRetention(
-        put ->
-            put.bucket(locked)
-                .key("key")
-                .retention(
-                    retention ->
-                        retention
-                            .mode(ObjectLockRetentionMode.GOVERNANCE)
-                            .retainUntilDate(Instant.now().plusSeconds(60))));
+    s3.putObjectRetention(put ->
+        put.bucket(locked)
+            .key("key")
+            .retention(retention ->
+                retention
+                    .mode(ObjectLockRetentionMode.GOVERNANCE)
+                    .retainUntilDate(Instant.now().plusSeconds(60))));
     s3.restoreObject(
         restore -> restore.bucket(locked).key("key").restoreRequest(request -> request.days(1)));
     var records = awaitRecords(4);
@@ -632,13 +613,11 @@ class NotificationTest {
       throws Exception {
     var url = "http://127.0.0.1:" + receiver.getAddress().getPort() + "/later";
     var arn = store.destinations().add("later", webhook(url, Optional.of("s3cret")));
-    s3.putBucketNotificationConfiguration(
-        put ->
-            put.bucket(BUCKET)
-                .notificationConfiguration(
-                    all ->
-                        all.queueConfigurations(
-                            rule().queueArn(arn).events(Event.S3_OBJECT_CREATED).build())));
+    s3.putBucketNotificationConfiguration(put ->
+        put.bucket(BUCKET)
+            .notificationConfiguration(all ->
+                all.queueConfigurations(
+                    rule().queueArn(arn).events(Event.S3_OBJECT_CREATED).build())));
     put("key", "value");
     assertThat(awaitRecords(1)).hasSize(1);
     assertThat(store.index.query(new Query.ListIdentityChanges(0, 1_000)).changes())

@@ -70,13 +70,12 @@ class ObjectAttributesTest {
                 .checksumSHA256(done.checksumSHA256())
                 .build());
       }
-      s3.completeMultipartUpload(
-          request ->
-              request
-                  .bucket("attributes")
-                  .key(key)
-                  .uploadId(id)
-                  .multipartUpload(list -> list.parts(parts)));
+      s3.completeMultipartUpload(request ->
+          request
+              .bucket("attributes")
+              .key(key)
+              .uploadId(id)
+              .multipartUpload(list -> list.parts(parts)));
     }
   }
 
@@ -84,12 +83,11 @@ class ObjectAttributesTest {
   void the_sdk_reads_all_attributes() {
     try (var s3 = store.sdk()) {
       var response =
-          s3.getObjectAttributes(
-              request ->
-                  request
-                      .bucket("attributes")
-                      .key("/parts")
-                      .objectAttributes(ObjectAttributes.knownValues()));
+          s3.getObjectAttributes(request ->
+              request
+                  .bucket("attributes")
+                  .key("/parts")
+                  .objectAttributes(ObjectAttributes.knownValues()));
       assertThat(response.eTag()).matches("[0-9a-f]{32}-3");
       assertThat(response.objectSize()).isEqualTo(2L * PART + 10);
       assertThat(response.storageClass()).isEqualTo(StorageClass.STANDARD);

@@ -334,12 +334,11 @@ class ObjectLockTest {
     set(bucket + "/k?retention", retention("GOVERNANCE", SOON));
     try (var iam = store.iam()) {
       iam.createUser(r -> r.userName("keeper"));
-      iam.putUserPolicy(
-          r ->
-              r.userName("keeper")
-                  .policyName("p")
-                  .policyDocument(
-                      "{\"Statement\":{\"Effect\":\"Allow\",\"Action\":\"s3:PutObjectRetention\",\"Resource\":\"*\"}}"));
+      iam.putUserPolicy(r ->
+          r.userName("keeper")
+              .policyName("p")
+              .policyDocument(
+                  "{\"Statement\":{\"Effect\":\"Allow\",\"Action\":\"s3:PutObjectRetention\",\"Resource\":\"*\"}}"));
       var key = iam.createAccessKey(r -> r.userName("keeper")).accessKey();
       var keeper = SignedHttp.as(store, key.accessKeyId(), key.secretAccessKey());
       var document = retention("COMPLIANCE", LATER);
@@ -442,34 +441,27 @@ class ObjectLockTest {
     try (var s3 = store.sdk()) {
       var name = bucket.substring(1);
       var upload =
-          s3.createMultipartUpload(
-                  r ->
-                      r.bucket(name)
-                          .key("parts")
-                          .objectLockMode(ObjectLockMode.GOVERNANCE)
-                          .objectLockRetainUntilDate(SOON))
+          s3.createMultipartUpload(r ->
+                  r.bucket(name)
+                      .key("parts")
+                      .objectLockMode(ObjectLockMode.GOVERNANCE)
+                      .objectLockRetainUntilDate(SOON))
               .uploadId();
       var etag =
           s3.uploadPart(
                   r -> r.bucket(name).key("parts").uploadId(upload).partNumber(1),
                   RequestBody.fromString("x"))
               .eTag();
-      s3.completeMultipartUpload(
-          r ->
-              r.bucket(name)
-                  .key("parts")
-                  .uploadId(upload)
-                  .multipartUpload(
-                      m ->
-                          m.parts(
-                              List.of(CompletedPart.builder().partNumber(1).eTag(etag).build()))));
+      s3.completeMultipartUpload(r ->
+          r.bucket(name)
+              .key("parts")
+              .uploadId(upload)
+              .multipartUpload(
+                  m -> m.parts(List.of(CompletedPart.builder().partNumber(1).eTag(etag).build()))));
       assertThat(s3.getObjectRetention(r -> r.bucket(name).key("parts")).retention().mode())
           .isEqualTo(ObjectLockRetentionMode.GOVERNANCE);
-      s3.putObjectLegalHold(
-          r ->
-              r.bucket(name)
-                  .key("parts")
-                  .legalHold(hold -> hold.status(ObjectLockLegalHoldStatus.ON)));
+      s3.putObjectLegalHold(r ->
+          r.bucket(name).key("parts").legalHold(hold -> hold.status(ObjectLockLegalHoldStatus.ON)));
       assertThat(s3.getObjectLegalHold(r -> r.bucket(name).key("parts")).legalHold().status())
           .isEqualTo(ObjectLockLegalHoldStatus.ON);
     }

@@ -58,9 +58,8 @@ class ObjectTaggingTest {
     try (var s3 = store.sdk()) {
       var first = Tag.builder().key("a").value("1").build();
       var second = Tag.builder().key("ü 9").value("").build();
-      s3.putObjectTagging(
-          request ->
-              request.bucket("tags").key("k").tagging(tagging -> tagging.tagSet(first, second)));
+      s3.putObjectTagging(request ->
+          request.bucket("tags").key("k").tagging(tagging -> tagging.tagSet(first, second)));
       assertThat(s3.getObjectTagging(request -> request.bucket("tags").key("k")).tagSet())
           .containsExactlyInAnyOrder(first, second);
       s3.deleteObjectTagging(request -> request.bucket("tags").key("k"));

@@ -76,12 +76,11 @@ class ReportedBugsTest {
             "1-" + size,
             "");
     assertThat(List.of(first.header(crc), second.header(crc), whole)).doesNotContain("");
-    expected.forEach(
-        (range, checksum) -> {
-          String[] headers = {"range: bytes=" + range, "x-amz-checksum-mode: ENABLED"};
-          assertThat(http.get("/plain/ranges", headers).header(crc)).as(range).isEqualTo(checksum);
-          assertThat(http.head("/plain/ranges", headers).header(crc)).as(range).isEqualTo(checksum);
-        });
+    expected.forEach((range, checksum) -> {
+      String[] headers = {"range: bytes=" + range, "x-amz-checksum-mode: ENABLED"};
+      assertThat(http.get("/plain/ranges", headers).header(crc)).as(range).isEqualTo(checksum);
+      assertThat(http.head("/plain/ranges", headers).header(crc)).as(range).isEqualTo(checksum);
+    });
   }
 
   @ParameterizedTest

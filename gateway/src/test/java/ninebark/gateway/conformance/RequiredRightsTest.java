@@ -147,10 +147,9 @@ class RequiredRightsTest {
     try (var sdk = store.sdk()) {
       var rule =
           ObjectLockRule.builder().defaultRetention(it -> it.mode("GOVERNANCE").days(2)).build();
-      sdk.putObjectLockConfiguration(
-          r ->
-              r.bucket(bucket.substring(1))
-                  .objectLockConfiguration(it -> it.objectLockEnabled("Enabled").rule(rule)));
+      sdk.putObjectLockConfiguration(r ->
+          r.bucket(bucket.substring(1))
+              .objectLockConfiguration(it -> it.objectLockEnabled("Enabled").rule(rule)));
     }
     var digest = "content-md5: ndTkYSaMgDT1yFZOFVxnpg==";
     var headers =

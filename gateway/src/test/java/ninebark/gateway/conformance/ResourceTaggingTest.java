@@ -77,12 +77,9 @@ class ResourceTaggingTest {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var answers =
           IntStream.range(0, 8)
-              .mapToObj(
-                  i ->
-                      threads.submit(
-                          () ->
-                              http.post(path("parallel"), request(tag("k" + i, "v")), ACCOUNT)
-                                  .status()))
+              .mapToObj(i ->
+                  threads.submit(() ->
+                      http.post(path("parallel"), request(tag("k" + i, "v")), ACCOUNT).status()))
               .toList();
       for (var answer : answers) {
         assertThat(answer.get()).isEqualTo(204);

@@ -233,11 +233,10 @@ class StoreVersionsTest {
         whole(it -> it.time = Instant.MAX),
         whole(it -> it.time = Instant.MIN),
         whole(it -> it.id = new VersionId.Imported(new VersionId.Numbered(1, 1).text())),
-        whole(
-            it ->
-                it.lock =
-                    new ObjectLock(
-                        Optional.of(new Retention(Retention.Mode.COMPLIANCE, Instant.MAX)), false)),
+        whole(it ->
+            it.lock =
+                new ObjectLock(
+                    Optional.of(new Retention(Retention.Mode.COMPLIANCE, Instant.MAX)), false)),
         whole(it -> it.body = new Body(ETAG, -1, List.of())),
         whole(it -> it.body = new Body(ETAG, Long.MAX_VALUE, List.of())),
         whole(it -> it.body = new Body(ETAG, 3, List.of())),
@@ -277,13 +276,12 @@ class StoreVersionsTest {
   void records_with_random_bytes_and_a_right_checksum_cause_no_server_error() {
     var random = new Random(1);
     var full =
-        version(
-            it -> {
-              it.headers = List.of(new Header("x-amz-meta-a", "b"));
-              it.tags = List.of(new Tag("a", "b"));
-              it.grants = List.of(new Grant("a", Grant.Permission.READ));
-              it.lock = LOCKED;
-            });
+        version(it -> {
+          it.headers = List.of(new Header("x-amz-meta-a", "b"));
+          it.tags = List.of(new Tag("a", "b"));
+          it.grants = List.of(new Grant("a", Grant.Permission.READ));
+          it.lock = LOCKED;
+        });
     var records =
         List.of(
             new ReplicationRecord.Whole(full),
@@ -346,11 +344,10 @@ class StoreVersionsTest {
                     : ", \"Condition\": {\"Null\": {\"%s\": \"false\"}}".formatted(condition));
     assertThat(http.put(bucket + "?policy", policy).status()).isEqualTo(204);
     var object =
-        whole(
-            it -> {
-              it.tags = List.of(new Tag("class", "secret"));
-              it.lock = LOCKED;
-            });
+        whole(it -> {
+          it.tags = List.of(new Tag("class", "secret"));
+          it.lock = LOCKED;
+        });
 
     assertThat(send(TEXT, object, marker("key"))).isEqualTo("403 AccessDenied");
 
@@ -390,12 +387,11 @@ class StoreVersionsTest {
     var evil = "evil".getBytes(UTF_8);
     var later = TIME.plusSeconds(1);
     var replacement =
-        whole(
-            it -> {
-              it.id = VersionId.NULL;
-              it.time = later;
-              it.body = body(evil);
-            });
+        whole(it -> {
+          it.id = VersionId.NULL;
+          it.time = later;
+          it.body = body(evil);
+        });
     var marker =
         new ReplicationRecord.Marker(new VersionName(new ObjectKey("key"), VersionId.NULL), later);
     var imported = ImportHeaders.LAST_MODIFIED + ": " + TIME;
@@ -435,23 +431,21 @@ class StoreVersionsTest {
       assertThat(
               send(
                   TEXT,
-                  whole(
-                      it -> {
-                        it.id = id;
-                        it.lock = LOCKED;
-                      })))
+                  whole(it -> {
+                    it.id = id;
+                    it.lock = LOCKED;
+                  })))
           .isEqualTo("1");
       var evil = "evil".getBytes(UTF_8);
 
       var outcome =
           send(
               evil,
-              whole(
-                  it -> {
-                    it.id = id;
-                    it.time = TIME.plusSeconds(1);
-                    it.body = body(evil);
-                  }));
+              whole(it -> {
+                it.id = id;
+                it.time = TIME.plusSeconds(1);
+                it.body = body(evil);
+              }));
 
       assertThat(outcome).isEqualTo(id.equals(ID) ? "1" : "403 AccessDenied");
       assertThat(http.get(target).text()).isEqualTo("text");
@@ -493,11 +487,10 @@ class StoreVersionsTest {
     assertThat(
             send(
                 TEXT,
-                whole(
-                    it -> {
-                      it.id = VersionId.NULL;
-                      it.lock = ended;
-                    })))
+                whole(it -> {
+                  it.id = VersionId.NULL;
+                  it.lock = ended;
+                })))
         .startsWith("400");
   }
 
@@ -512,11 +505,10 @@ class StoreVersionsTest {
   @Test
   void an_unknown_owner_or_class_is_replaced() {
     var foreign =
-        whole(
-            it -> {
-              it.owner = new AccountId("unknown");
-              it.storageClass = "UNKNOWN";
-            });
+        whole(it -> {
+          it.owner = new AccountId("unknown");
+          it.storageClass = "UNKNOWN";
+        });
 
     assertThat(send(TEXT, foreign)).isEqualTo("1");
 

@@ -438,16 +438,15 @@ class VersioningTest {
     put(bucket + "/b", "1");
     try (var s3 = store.sdk()) {
       var response =
-          s3.deleteObjects(
-              request ->
-                  request
-                      .bucket(bucket.substring(1))
-                      .delete(
-                          Delete.builder()
-                              .objects(
-                                  ObjectIdentifier.builder().key("a").versionId(one).build(),
-                                  ObjectIdentifier.builder().key("b").build())
-                              .build()));
+          s3.deleteObjects(request ->
+              request
+                  .bucket(bucket.substring(1))
+                  .delete(
+                      Delete.builder()
+                          .objects(
+                              ObjectIdentifier.builder().key("a").versionId(one).build(),
+                              ObjectIdentifier.builder().key("b").build())
+                          .build()));
       assertThat(response.errors()).isEmpty();
       assertThat(response.deleted()).hasSize(2);
       assertThat(response.deleted().getFirst().versionId()).isEqualTo(one);
@@ -455,15 +454,13 @@ class VersioningTest {
       assertThat(response.deleted().getLast().deleteMarker()).isTrue();
       var marker = response.deleted().getLast().deleteMarkerVersionId();
       var undo =
-          s3.deleteObjects(
-              request ->
-                  request
-                      .bucket(bucket.substring(1))
-                      .delete(
-                          Delete.builder()
-                              .objects(
-                                  ObjectIdentifier.builder().key("b").versionId(marker).build())
-                              .build()));
+          s3.deleteObjects(request ->
+              request
+                  .bucket(bucket.substring(1))
+                  .delete(
+                      Delete.builder()
+                          .objects(ObjectIdentifier.builder().key("b").versionId(marker).build())
+                          .build()));
       assertThat(undo.deleted().getFirst().deleteMarker()).isTrue();
       assertThat(undo.deleted().getFirst().deleteMarkerVersionId()).isEqualTo(marker);
       assertThat(undo.deleted().getFirst().versionId()).isEqualTo(marker);
@@ -570,11 +567,10 @@ class VersioningTest {
   void the_sdk_lists_versions_as_on_aws() {
     var name = bucket().substring(1);
     try (var s3 = store.sdk()) {
-      s3.putBucketVersioning(
-          request ->
-              request
-                  .bucket(name)
-                  .versioningConfiguration(state -> state.status(BucketVersioningStatus.ENABLED)));
+      s3.putBucketVersioning(request ->
+          request
+              .bucket(name)
+              .versioningConfiguration(state -> state.status(BucketVersioningStatus.ENABLED)));
       assertThat(s3.getBucketVersioning(request -> request.bucket(name)).status())
           .isEqualTo(BucketVersioningStatus.ENABLED);
       var first =

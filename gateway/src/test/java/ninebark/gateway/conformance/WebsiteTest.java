@@ -35,17 +35,16 @@ class WebsiteTest {
   @BeforeAll
   static void open() {
     store =
-        TestStore.start(
-            config ->
+        TestStore.start(config ->
+            Changed.with(
                 Changed.with(
-                    Changed.with(
-                        config,
-                        "http",
-                        Changed.with(config.http(), "trustedProxies", List.of("127.0.0.1"))),
-                    "website",
-                    new WebsiteConfig(
-                        Optional.of(InetSocketAddress.createUnresolved("127.0.0.1", 0)),
-                        List.of("web.localhost"))));
+                    config,
+                    "http",
+                    Changed.with(config.http(), "trustedProxies", List.of("127.0.0.1"))),
+                "website",
+                new WebsiteConfig(
+                    Optional.of(InetSocketAddress.createUnresolved("127.0.0.1", 0)),
+                    List.of("web.localhost"))));
     root = SignedHttp.root(store);
     visitor = SignedHttp.visitor(store);
     publish("site");
@@ -133,19 +132,17 @@ class WebsiteTest {
   @Test
   void the_sdk_reads_what_it_wrote() {
     try (var s3 = store.sdk()) {
-      s3.putBucketWebsite(
-          request ->
-              request
-                  .bucket("site")
-                  .websiteConfiguration(
-                      site ->
-                          site.indexDocument(index -> index.suffix("i.html"))
-                              .errorDocument(error -> error.key("e.html"))
-                              .routingRules(
-                                  RoutingRule.builder()
-                                      .condition(when -> when.keyPrefixEquals("old/"))
-                                      .redirect(to -> to.replaceKeyPrefixWith("new/"))
-                                      .build())));
+      s3.putBucketWebsite(request ->
+          request
+              .bucket("site")
+              .websiteConfiguration(site ->
+                  site.indexDocument(index -> index.suffix("i.html"))
+                      .errorDocument(error -> error.key("e.html"))
+                      .routingRules(
+                          RoutingRule.builder()
+                              .condition(when -> when.keyPrefixEquals("old/"))
+                              .redirect(to -> to.replaceKeyPrefixWith("new/"))
+                              .build())));
       var site = s3.getBucketWebsite(request -> request.bucket("site"));
       assertThat(site.indexDocument().suffix()).isEqualTo("i.html");
       assertThat(site.routingRules().getFirst().redirect().replaceKeyPrefixWith())

@@ -44,16 +44,15 @@ class BodyQueueTest {
     queue.add(new Piece(170_000, released));
     boolean isReading = queue.mayReceive(true);
     var eventLoop =
-        new Thread(
-            () -> {
-              queue.add(new Piece(10, released));
-              boolean readsOn = rule.reads(isReading, queue.mayReceive(true));
-              while (!readsOn) {
-                wakeUps.acquireUninterruptibly();
-                readsOn = queue.mayReceive(true);
-              }
-              queue.end();
-            });
+        new Thread(() -> {
+          queue.add(new Piece(10, released));
+          boolean readsOn = rule.reads(isReading, queue.mayReceive(true));
+          while (!readsOn) {
+            wakeUps.acquireUninterruptibly();
+            readsOn = queue.mayReceive(true);
+          }
+          queue.end();
+        });
     eventLoop.start();
     assertEquals(270_010, read(queue));
     assertEquals(3, released.get());
@@ -85,10 +84,9 @@ class BodyQueueTest {
   /** With this rule, uploads over HTTPS stood still. */
   @Test
   void the_model_checker_refutes_an_event_loop_that_only_a_wake_up_resumes() {
-    assertThatThrownBy(
-            () ->
-                Lincheck.runConcurrentTest(
-                    ORDERS, () -> upload((isReading, mayReceive) -> isReading && mayReceive)))
+    assertThatThrownBy(() ->
+            Lincheck.runConcurrentTest(
+                ORDERS, () -> upload((isReading, mayReceive) -> isReading && mayReceive)))
         .isInstanceOf(LincheckAssertionError.class)
         .hasMessageContaining("has hung");
   }

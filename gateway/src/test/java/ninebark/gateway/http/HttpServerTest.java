@@ -408,15 +408,14 @@ class HttpServerTest {
         .isEqualTo("TOO_MANY_CONNECTIONS");
     // The client keeps its side open, but the server closes the connection.
     await(() -> server.rejectedCount() == 0);
-    await(
-        () -> {
-          try {
-            third.getOutputStream().write(1);
-            return false;
-          } catch (IOException closed) {
-            return true;
-          }
-        });
+    await(() -> {
+      try {
+        third.getOutputStream().write(1);
+        return false;
+      } catch (IOException closed) {
+        return true;
+      }
+    });
 
     mayFinish.countDown();
     assertThat(head(first)).contains("200 OK");

@@ -349,10 +349,9 @@ class HttpsTest {
   @Test
   void a_key_of_another_certificate_is_refused() throws Exception {
     var other = TestCertificate.create(folder, "third.example");
-    assertThatThrownBy(
-            () ->
-                ServerCertificates.open(
-                    List.of(new ServerCertificates.PemFiles(files.certificate(), other.key()))))
+    assertThatThrownBy(() ->
+            ServerCertificates.open(
+                List.of(new ServerCertificates.PemFiles(files.certificate(), other.key()))))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("third.example.key");
   }

@@ -36,12 +36,11 @@ class RequestBudgetTest {
 
     try (var source = new ContentReader.Source(reader)) {
       new RequestBudget(Optional.of(shares), hasLeft::get)
-          .run(
-              () -> {
-                assertThatCode(source::next).doesNotThrowAnyException();
-                hasLeft.set(true);
-                assertThatThrownBy(source::next).isInstanceOf(S3Exception.class);
-              });
+          .run(() -> {
+            assertThatCode(source::next).doesNotThrowAnyException();
+            hasLeft.set(true);
+            assertThatThrownBy(source::next).isInstanceOf(S3Exception.class);
+          });
     }
 
     assertThat(readCount).hasValue(1);
@@ -70,14 +69,13 @@ class RequestBudgetTest {
               Optional.of(shares), () -> greedyTurns.incrementAndGet() > 0 && hasLeft.get());
       budget.chargeTo(new ClientId("greedy", "user-" + i));
       greedy.add(
-          Thread.startVirtualThread(
-              () -> {
-                try {
-                  budget.spend(Long.MAX_VALUE);
-                } catch (S3Exception _) {
-                  refused.incrementAndGet();
-                }
-              }));
+          Thread.startVirtualThread(() -> {
+            try {
+              budget.spend(Long.MAX_VALUE);
+            } catch (S3Exception _) {
+              refused.incrementAndGet();
+            }
+          }));
     }
     Waiting.await(() -> greedyTurns.get() > 400);
     var gaps = new ArrayList<Integer>();

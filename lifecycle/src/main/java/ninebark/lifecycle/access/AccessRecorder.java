@@ -127,10 +127,9 @@ public final class AccessRecorder implements Worker.Owner, AutoCloseable {
       var halfLife = TieringConfig.halfLife(day);
       index.submitAll(
           batch.stream()
-              .map(
-                  access ->
-                      new Command.RecordAccess(
-                          access.bucket(), access.key(), access.version(), halfLife))
+              .map(access ->
+                  new Command.RecordAccess(
+                      access.bucket(), access.key(), access.version(), halfLife))
               .toList());
       for (var access : batch) {
         Optional.ofNullable(pending.remove(access)).ifPresent(owner -> room.release(owner, 1));

@@ -136,12 +136,11 @@ public final class Archive {
    */
   public PackSizes packLengths(PackVisitor visitor) throws IOException {
     var lengths = new PackSizes();
-    forEachPack(
-        (pack, object) -> {
-          lengths.merge(pack, object.length() > MAX_PACK_BYTES ? 0 : object.length(), Math::max);
+    forEachPack((pack, object) -> {
+      lengths.merge(pack, object.length() > MAX_PACK_BYTES ? 0 : object.length(), Math::max);
 
-          visitor.visit(pack, object);
-        });
+      visitor.visit(pack, object);
+    });
     return lengths;
   }
 
@@ -154,13 +153,12 @@ public final class Archive {
       return;
     }
 
-    forEachPack(
-        (pack, object) -> {
-          if (pending.contains(pack)) {
-            pending.put(pack, VISITED);
-            visitor.visit(pack, object);
-          }
-        });
+    forEachPack((pack, object) -> {
+      if (pending.contains(pack)) {
+        pending.put(pack, VISITED);
+        visitor.visit(pack, object);
+      }
+    });
     for (var pack : pending) {
       if (pending.find(pack).orElseThrow() == VISITED) {
         pending.remove(pack);

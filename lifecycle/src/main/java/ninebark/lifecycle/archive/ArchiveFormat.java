@@ -121,11 +121,10 @@ public final class ArchiveFormat<T> {
   public static Optional<StripeId> packOf(String name) {
     return Optional.of(PACK_NAME.matcher(name))
         .filter(Matcher::matches)
-        .map(
-            found ->
-                new StripeId(
-                    HexFormat.fromHexDigitsToLong(found.group(1)),
-                    HexFormat.fromHexDigitsToLong(found.group(2))));
+        .map(found ->
+            new StripeId(
+                HexFormat.fromHexDigitsToLong(found.group(1)),
+                HexFormat.fromHexDigitsToLong(found.group(2))));
   }
 
   static DataCipher keyOf(DataCipher root, String kind) {

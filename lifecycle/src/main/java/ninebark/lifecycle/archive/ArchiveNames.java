@@ -69,9 +69,8 @@ final class ArchiveNames {
   private List<StripeId> packs(long millis, int number) {
     long high = (long) number << Integer.SIZE;
     return macs(ArchiveFormat.name(new StripeId(millis, high)))
-        .map(
-            mac ->
-                new StripeId(millis, high | Integer.toUnsignedLong(ByteBuffer.wrap(mac).getInt())))
+        .map(mac ->
+            new StripeId(millis, high | Integer.toUnsignedLong(ByteBuffer.wrap(mac).getInt())))
         .toList();
   }
 

@@ -117,11 +117,10 @@ public final class Catalog {
   /** Returns the next part of the version that was just read. */
   public CatalogEntry.Item.Part nextPart(ObjectInfo of) throws IOException {
     return (CatalogEntry.Item.Part)
-        nextIf(
-                entry ->
-                    entry.key().key().equals(of.key().value())
-                        && entry.item() instanceof CatalogEntry.Item.Part part
-                        && part.version().equals(of.version()))
+        nextIf(entry ->
+                entry.key().key().equals(of.key().value())
+                    && entry.item() instanceof CatalogEntry.Item.Part part
+                    && part.version().equals(of.version()))
             .orElseThrow(() -> new DamagedObjectException("catalog", "lacks a part"))
             .item();
   }
@@ -129,11 +128,10 @@ public final class Catalog {
   /** Returns the next annotation of the version that was just read. */
   public CatalogEntry.Item.Annotation nextAnnotation(ObjectInfo of) throws IOException {
     return (CatalogEntry.Item.Annotation)
-        nextIf(
-                entry ->
-                    entry.key().key().equals(of.key().value())
-                        && entry.item() instanceof CatalogEntry.Item.Annotation note
-                        && note.version().equals(of.version()))
+        nextIf(entry ->
+                entry.key().key().equals(of.key().value())
+                    && entry.item() instanceof CatalogEntry.Item.Annotation note
+                    && note.version().equals(of.version()))
             .orElseThrow(() -> new DamagedObjectException("catalog", "lacks an annotation"))
             .item();
   }

@@ -163,13 +163,12 @@ public final class Chains {
 
   /** Describes the manifests under replaced root keys that the walk has refused. */
   public Optional<String> refused() {
-    return newestRefused.map(
-        time ->
-            "%s: was written with a replaced root key, outside the chain, and is ignored (%s%s). It is forged, or from an old copy of the server; replace the provider's access key"
-                .formatted(
-                    ArchiveFormat.name(time),
-                    time,
-                    refusedCount > 1 ? ", and " + (refusedCount - 1) + " more" : ""));
+    return newestRefused.map(time ->
+        "%s: was written with a replaced root key, outside the chain, and is ignored (%s%s). It is forged, or from an old copy of the server; replace the provider's access key"
+            .formatted(
+                ArchiveFormat.name(time),
+                time,
+                refusedCount > 1 ? ", and " + (refusedCount - 1) + " more" : ""));
   }
 
   /** Returns the provider's error for a name that is newer than all manifests that were read. */

@@ -88,9 +88,8 @@ final class ChangedKeys {
     knownFeeds = feeds.list().stream().collect(Collectors.groupingBy(feed -> feed.bucket().id()));
     var renewals =
         buckets.stream()
-            .filter(
-                bucket ->
-                    !bucket.isHeld() && !isWatched(knownFeeds.getOrDefault(bucket.id(), List.of())))
+            .filter(bucket ->
+                !bucket.isHeld() && !isWatched(knownFeeds.getOrDefault(bucket.id(), List.of())))
             .map(bucket -> new Command.WatchChanges(bucket.id()))
             .toList();
     if (!renewals.isEmpty()) {
@@ -101,9 +100,8 @@ final class ChangedKeys {
   private boolean isWatched(List<ChangeFeed> feeds) {
     return !feeds.isEmpty()
         && feeds.stream()
-            .allMatch(
-                feed ->
-                    feed.watched().filter(scheduled.minus(WATCH_INTERVAL)::isBefore).isPresent());
+            .allMatch(feed ->
+                feed.watched().filter(scheduled.minus(WATCH_INTERVAL)::isBefore).isPresent());
   }
 
   private boolean isUnchanged(BucketId bucket, BucketProgress before) {

@@ -251,14 +251,13 @@ public final class ManifestWriter {
     private boolean isNeeded(Manifest next) {
       return requested.isManifestDue()
           || !next.newPacks().isEmpty()
-          || head.filter(
-                  last ->
-                      last.progress().equals(next.progress())
-                          && last.keep().equals(next.keep())
-                          && last.rewrite().equals(next.rewrite())
-                          && last.runs().equals(next.runs())
-                          && last.isComplete() == next.isComplete()
-                          && last.time().plus(ManifestChain.IDLE_INTERVAL).isAfter(scheduled))
+          || head.filter(last ->
+                  last.progress().equals(next.progress())
+                      && last.keep().equals(next.keep())
+                      && last.rewrite().equals(next.rewrite())
+                      && last.runs().equals(next.runs())
+                      && last.isComplete() == next.isComplete()
+                      && last.time().plus(ManifestChain.IDLE_INTERVAL).isAfter(scheduled))
               .isEmpty();
     }
 

@@ -96,9 +96,8 @@ record RestoreEvidence(
       return Optional.of(
           "the archive also has manifests under a replaced root key, of which this chain knows nothing. They are forged, unless the store had left this folder before the rotation; in that case, use the older key file");
     }
-    return otherFolder.map(
-        folder ->
-            "the newest restore point was written to %s, and this folder also has manifests that may have been written here. If you have moved the backup, or use another address for it, choose the restore point. Otherwise it was copied here; for a folder that the store left before a rotation, use the older key file"
-                .formatted(folder));
+    return otherFolder.map(folder ->
+        "the newest restore point was written to %s, and this folder also has manifests that may have been written here. If you have moved the backup, or use another address for it, choose the restore point. Otherwise it was copied here; for a folder that the store left before a rotation, use the older key file"
+            .formatted(folder));
   }
 }

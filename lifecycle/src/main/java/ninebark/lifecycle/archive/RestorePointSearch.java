@@ -130,12 +130,11 @@ public final class RestorePointSearch {
               var predecessor =
                   manifest
                       .previousLink()
-                      .map(
-                          link ->
-                              "after "
-                                  + RestorePointId.of(link)
-                                      .map(Object::toString)
-                                      .orElse(link.time().toString()));
+                      .map(link ->
+                          "after "
+                              + RestorePointId.of(link)
+                                  .map(Object::toString)
+                                  .orElse(link.time().toString()));
               visitor.accept(
                   candidate(
                       manifest,
@@ -534,10 +533,9 @@ public final class RestorePointSearch {
       (isPlanted ? notes : problems).add(listing.describeForeign(time));
     }
     own.filter(link -> link.time().isAfter(tip.time()))
-        .ifPresent(
-            link ->
-                problems.add(
-                    "%s: was written by this store, but the provider does not return it (%s)"
-                        .formatted(ArchiveFormat.name(link.time()), link.time())));
+        .ifPresent(link ->
+            problems.add(
+                "%s: was written by this store, but the provider does not return it (%s)"
+                    .formatted(ArchiveFormat.name(link.time()), link.time())));
   }
 }

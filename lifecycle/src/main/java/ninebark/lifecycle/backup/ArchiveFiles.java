@@ -173,10 +173,9 @@ public final class ArchiveFiles {
     }
     var arn =
         EncryptionHeaders.kmsKey(info.headers())
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "only its client has its key (SSE-C); 'ninebark backup restore' brings it back"));
+            .orElseThrow(() ->
+                new IOException(
+                    "only its client has its key (SSE-C); 'ninebark backup restore' brings it back"));
     return archive
         .cipher()
         .with(

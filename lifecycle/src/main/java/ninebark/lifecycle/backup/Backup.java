@@ -146,14 +146,13 @@ public final class Backup implements Worker.Owner, AutoCloseable {
             "%s: %s. If this is the real store and it lacks nothing, add --take-over"
                 .formatted(access, new SecondWriterException().getMessage()));
       }
-      state.update(
-          current -> {
-            var written = current.written(plan);
-            if (written.failure().isPresent()) {
-              current.save(written.withFailure(Optional.empty()));
-            }
-            current.save(plan);
-          });
+      state.update(current -> {
+        var written = current.written(plan);
+        if (written.failure().isPresent()) {
+          current.save(written.withFailure(Optional.empty()));
+        }
+        current.save(plan);
+      });
       hold.setBackupMissing(false);
       return plan.hasObjectLock() && provider.isMinio();
     }
@@ -219,10 +218,9 @@ public final class Backup implements Worker.Owner, AutoCloseable {
         // A forged manifest must not shorten the retention.
         inUse =
             newestOwn(access, provider)
-                .filter(
-                    found ->
-                        found.keyVersion() == state.cipher().newestVersion()
-                            || sent.has(found.manifest().link()))
+                .filter(found ->
+                    found.keyVersion() == state.cipher().newestVersion()
+                        || sent.has(found.manifest().link()))
                 .flatMap(found -> found.manifest().keep());
       }
     }
@@ -284,12 +282,11 @@ public final class Backup implements Worker.Owner, AutoCloseable {
   /** Groups sorted moments by day. */
   private static List<Day> days(Collection<Instant> moments) {
     var days = new TreeMap<Instant, Day>();
-    moments.forEach(
-        time ->
-            days.merge(
-                time.truncatedTo(ChronoUnit.DAYS),
-                new Day(time, time, 1),
-                (day, _) -> new Day(day.first, time, day.momentCount + 1)));
+    moments.forEach(time ->
+        days.merge(
+            time.truncatedTo(ChronoUnit.DAYS),
+            new Day(time, time, 1),
+            (day, _) -> new Day(day.first, time, day.momentCount + 1)));
     return List.copyOf(days.values());
   }
 

@@ -188,16 +188,15 @@ final class BackupCheck {
     var activity = state.index().activity();
     return state
         .checked(plan)
-        .map(
-            last ->
-                areApart(activity.forSchedule(last.time()), now, INTERVAL)
-                    || (isUrgent
-                        && (last.problemCount() == 0
-                            || areApart(last.time(), now, INTERVAL_AFTER_DAMAGE)))
-                    || (plan.hasObjectLock()
-                        && last.time().isBefore(plan.requested())
-                        && plan.requested().isBefore(now)
-                        && !last.locks().keep().equals(plan.keep())))
+        .map(last ->
+            areApart(activity.forSchedule(last.time()), now, INTERVAL)
+                || (isUrgent
+                    && (last.problemCount() == 0
+                        || areApart(last.time(), now, INTERVAL_AFTER_DAMAGE)))
+                || (plan.hasObjectLock()
+                    && last.time().isBefore(plan.requested())
+                    && plan.requested().isBefore(now)
+                    && !last.locks().keep().equals(plan.keep())))
         .orElse(true);
   }
 
@@ -286,12 +285,11 @@ final class BackupCheck {
     var hidden = new PackSizes();
     tables.add(hidden);
     var packs =
-        archive.packLengths(
-            (pack, object) -> {
-              if (object.isHidden()) {
-                hidden.put(pack, object.length());
-              }
-            });
+        archive.packLengths((pack, object) -> {
+          if (object.isHidden()) {
+            hidden.put(pack, object.length());
+          }
+        });
     tables.add(packs);
     var head =
         own.isPresent()
@@ -306,25 +304,21 @@ final class BackupCheck {
         written
             .head()
             .filter(_ -> listing.own.isEmpty())
-            .or(
-                () ->
-                    written
-                        .withheld()
-                        .filter(
-                            time ->
-                                time.isAfter(now.minus(plan.keep()))
-                                    && !hasReturned(time, listing.manifests)));
-    withheld.ifPresent(
-        time ->
-            transcript.problem(
-                "%s: was written, but the provider does not return it (%s)"
-                    .formatted(ArchiveFormat.name(time), time)));
+            .or(() ->
+                written
+                    .withheld()
+                    .filter(time ->
+                        time.isAfter(now.minus(plan.keep()))
+                            && !hasReturned(time, listing.manifests)));
+    withheld.ifPresent(time ->
+        transcript.problem(
+            "%s: was written, but the provider does not return it (%s)"
+                .formatted(ArchiveFormat.name(time), time)));
     var earlierLoss = state.earlierLoss(plan).filter(now.minus(plan.keep())::isBefore);
-    earlierLoss.ifPresent(
-        time ->
-            transcript.problem(
-                "%s: the provider has lost the newest manifest more than once, so restore points up to %s may be missing. This is reported until they expire"
-                    .formatted(ArchiveFormat.name(time), time)));
+    earlierLoss.ifPresent(time ->
+        transcript.problem(
+            "%s: the provider has lost the newest manifest more than once, so restore points up to %s may be missing. This is reported until they expire"
+                .formatted(ArchiveFormat.name(time), time)));
     if (withheld.isPresent()) {
       return ManifestLoss.WITHHELD;
     }
@@ -386,12 +380,11 @@ final class BackupCheck {
     manifests
         .entries()
         .tailMap(kept.oldest())
-        .forEach(
-            (time, entry) -> {
-              if (entry.isOverwritten()) {
-                reportHidden(ArchiveFormat.name(time));
-              }
-            });
+        .forEach((time, entry) -> {
+          if (entry.isOverwritten()) {
+            reportHidden(ArchiveFormat.name(time));
+          }
+        });
     hidden.stream()
         .filter(kept.packs()::contains)
         .map(ArchiveFormat::name)
@@ -457,11 +450,10 @@ final class BackupCheck {
     var rivals =
         chains.found().stream()
             .filter(chain -> !chain.isAbandoned())
-            .filter(
-                chain ->
-                    !kept.ownChains().contains(chain)
-                        || (chain.tip().time().isAfter(head)
-                            && newestSent.stream().allMatch(chain.tip().time()::isAfter)))
+            .filter(chain ->
+                !kept.ownChains().contains(chain)
+                    || (chain.tip().time().isAfter(head)
+                        && newestSent.stream().allMatch(chain.tip().time()::isAfter)))
             .map(Chains.Chain::tip)
             .filter(tip -> !sent.has(tip.link()) && !sent.abandoned().contains(tip.time()))
             .toList();

@@ -386,22 +386,20 @@ record BackupState(
   }
 
   void adopt(BackupPlan plan, Instant manifest) throws IOException {
-    update(
-        current -> {
-          current.endReading(plan);
-          current.endLocking(plan);
-          current.setUnprotected(plan, true);
-          current.write(ofFolder(ADOPTED, plan), manifest.toString());
-        });
+    update(current -> {
+      current.endReading(plan);
+      current.endLocking(plan);
+      current.setUnprotected(plan, true);
+      current.write(ofFolder(ADOPTED, plan), manifest.toString());
+    });
   }
 
   void confirmAdopted(BackupPlan plan, Instant manifest) throws IOException {
-    update(
-        current -> {
-          if (current.adopted(plan).equals(Optional.of(manifest))) {
-            current.remove(ofFolder(ADOPTED, plan));
-          }
-        });
+    update(current -> {
+      if (current.adopted(plan).equals(Optional.of(manifest))) {
+        current.remove(ofFolder(ADOPTED, plan));
+      }
+    });
   }
 
   /**
@@ -483,23 +481,21 @@ record BackupState(
    * matter how a round and an extension overlap.
    */
   void noteLock(BackupPlan plan, Manifest next, Instant end) throws IOException {
-    update(
-        current -> {
-          var days = new ArrayList<LocksEnd>();
-          for (var day : current.unextendedLocks(plan)) {
-            // Uploads after the predecessor have failed, so no extension will cover their names.
-            days.add(
-                new LocksEnd(day.end, next.previous().filter(day.head::isAfter).orElse(day.head)));
-          }
-          var earliest = end;
-          if (!days.isEmpty()
-              && (days.size() >= UploadLocks.MAX_DAYS
-                  || days.getLast().end.plus(Duration.ofDays(1)).isAfter(end))) {
-            earliest = Collections.min(List.of(end, days.removeLast().end));
-          }
-          days.add(new LocksEnd(earliest, next.time()));
-          current.write(ofFolder(UPLOAD_LOCKS, plan), new UploadLocks(days));
-        });
+    update(current -> {
+      var days = new ArrayList<LocksEnd>();
+      for (var day : current.unextendedLocks(plan)) {
+        // Uploads after the predecessor have failed, so no extension will cover their names.
+        days.add(new LocksEnd(day.end, next.previous().filter(day.head::isAfter).orElse(day.head)));
+      }
+      var earliest = end;
+      if (!days.isEmpty()
+          && (days.size() >= UploadLocks.MAX_DAYS
+              || days.getLast().end.plus(Duration.ofDays(1)).isAfter(end))) {
+        earliest = Collections.min(List.of(end, days.removeLast().end));
+      }
+      days.add(new LocksEnd(earliest, next.time()));
+      current.write(ofFolder(UPLOAD_LOCKS, plan), new UploadLocks(days));
+    });
   }
 
   /**
@@ -529,28 +525,25 @@ record BackupState(
   /** Records damage, so that the status shows it until the next check. */
   void reportDamage(BackupPlan plan, String description, Optional<StripeId> pack)
       throws IOException {
-    update(
-        current -> {
-          var before = current.damage(plan);
-          var packs = new HashSet<>(before.map(Damage::packs).orElse(Set.of()));
-          boolean isNew =
-              pack.isPresent() && packs.size() < Damage.MAX_PACKS && packs.add(pack.get());
-          if (before.isEmpty() || isNew) {
-            var first = before.map(Damage::first).orElse(Texts.withoutControls(description));
-            var url = plan.access().url();
-            current.writeShared(DAMAGE, url, new Damage(url, first, packs));
-          }
-        });
+    update(current -> {
+      var before = current.damage(plan);
+      var packs = new HashSet<>(before.map(Damage::packs).orElse(Set.of()));
+      boolean isNew = pack.isPresent() && packs.size() < Damage.MAX_PACKS && packs.add(pack.get());
+      if (before.isEmpty() || isNew) {
+        var first = before.map(Damage::first).orElse(Texts.withoutControls(description));
+        var url = plan.access().url();
+        current.writeShared(DAMAGE, url, new Damage(url, first, packs));
+      }
+    });
   }
 
   /** Forgets the damage that a check has examined, unless more was reported meanwhile. */
   void forget(BackupPlan plan, Damage examined) throws IOException {
-    update(
-        current -> {
-          if (current.damage(plan).equals(Optional.of(examined))) {
-            current.remove(DAMAGE);
-          }
-        });
+    update(current -> {
+      if (current.damage(plan).equals(Optional.of(examined))) {
+        current.remove(DAMAGE);
+      }
+    });
   }
 
   /** Returns the time until which locks may last that this store set for a longer retention. */
@@ -559,22 +552,21 @@ record BackupState(
   }
 
   void save(BackupPlan plan) throws IOException {
-    update(
-        current -> {
-          var longer =
-              current
-                  .keep()
-                  .filter(last -> last.url.equals(plan.access().url()))
-                  .filter(last -> last.time.compareTo(plan.keep()) > 0);
-          if (longer.isPresent()) {
-            var end = plan.requested().plus(longer.get().time).plus(BackupPlan.LOCK_MARGIN);
-            if (end.isAfter(current.longerLocksEnd(plan))) {
-              current.write(ofFolder(LONGER_LOCKS, plan), end.toString());
-            }
-          }
-          current.save(new Keep(plan.access().url(), plan.keep()));
-          current.write(PLAN, plan);
-        });
+    update(current -> {
+      var longer =
+          current
+              .keep()
+              .filter(last -> last.url.equals(plan.access().url()))
+              .filter(last -> last.time.compareTo(plan.keep()) > 0);
+      if (longer.isPresent()) {
+        var end = plan.requested().plus(longer.get().time).plus(BackupPlan.LOCK_MARGIN);
+        if (end.isAfter(current.longerLocksEnd(plan))) {
+          current.write(ofFolder(LONGER_LOCKS, plan), end.toString());
+        }
+      }
+      current.save(new Keep(plan.access().url(), plan.keep()));
+      current.write(PLAN, plan);
+    });
   }
 
   Optional<Reading> reading(BackupPlan plan) throws IOException {
@@ -599,21 +591,19 @@ record BackupState(
    * complete backup.
    */
   void save(Locking cursor) throws IOException {
-    update(
-        current -> {
-          if (!current.hasMovedFrom(cursor.url)) {
-            current.write(LOCKING, cursor);
-          }
-        });
+    update(current -> {
+      if (!current.hasMovedFrom(cursor.url)) {
+        current.write(LOCKING, cursor);
+      }
+    });
   }
 
   void endLocking(BackupPlan plan) throws IOException {
-    update(
-        current -> {
-          if (!current.hasMovedFrom(plan.access().url())) {
-            current.remove(LOCKING);
-          }
-        });
+    update(current -> {
+      if (!current.hasMovedFrom(plan.access().url())) {
+        current.remove(LOCKING);
+      }
+    });
   }
 
   Optional<RestoreCursor.Saved> restoring() throws IOException {
@@ -657,13 +647,12 @@ record BackupState(
 
   /** Records an extension of locks in the result of the last check, if there is one. */
   void saveLocks(BackupPlan plan, Locks locks) throws IOException {
-    update(
-        current -> {
-          var last = current.checked(plan);
-          if (last.isPresent()) {
-            current.save(last.get().with(locks));
-          }
-        });
+    update(current -> {
+      var last = current.checked(plan);
+      if (last.isPresent()) {
+        current.save(last.get().with(locks));
+      }
+    });
   }
 
   void save(Checked checked) throws IOException {
@@ -672,27 +661,24 @@ record BackupState(
 
   /** Removes the plan and any requested take-over, which a later backup must not inherit. */
   void removePlan() throws IOException {
-    update(
-        current -> {
-          current.remove(PLAN);
-          current.remove(TAKE_OVER);
-        });
+    update(current -> {
+      current.remove(PLAN);
+      current.remove(TAKE_OVER);
+    });
   }
 
   private <T> void writeShared(Row<T> row, String url, T value) throws IOException {
-    update(
-        current -> {
-          current.requireNotMovedFrom(url);
-          current.write(row, value);
-        });
+    update(current -> {
+      current.requireNotMovedFrom(url);
+      current.write(row, value);
+    });
   }
 
   private void removeShared(Row<?> row, BackupPlan plan) throws IOException {
-    update(
-        current -> {
-          current.requireNotMovedFrom(plan.access().url());
-          current.remove(row);
-        });
+    update(current -> {
+      current.requireNotMovedFrom(plan.access().url());
+      current.remove(row);
+    });
   }
 
   /**

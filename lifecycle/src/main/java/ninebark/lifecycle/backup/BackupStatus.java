@@ -85,15 +85,14 @@ public record BackupStatus(
     written
         .head()
         .filter(now.plus(MAX_CLOCK_SKEW)::isBefore)
-        .ifPresent(
-            time ->
-                problems.add(
-                    new Problem(
-                        "future",
-                        "gives new restore points the future date "
-                            + time
-                            + ", because a clock was ahead",
-                        "correct the clock, then start a backup in another folder")));
+        .ifPresent(time ->
+            problems.add(
+                new Problem(
+                    "future",
+                    "gives new restore points the future date "
+                        + time
+                        + ", because a clock was ahead",
+                    "correct the clock, then start a backup in another folder")));
     problems.addAll(checkProblems(plan, written, checked, now));
     if (!isRootKeySaved) {
       problems.add(
@@ -132,22 +131,20 @@ public record BackupStatus(
                   + takeOver));
     } else {
       sent.rival()
-          .ifPresent(
-              time ->
-                  problems.add(
-                      new Problem(
-                          "rival",
-                          "has a restore point that this store did not write (" + time + ")",
-                          "stop the copy of this server, or replace the provider's access key if there is no copy; then run "
-                              + takeOver)));
+          .ifPresent(time ->
+              problems.add(
+                  new Problem(
+                      "rival",
+                      "has a restore point that this store did not write (" + time + ")",
+                      "stop the copy of this server, or replace the provider's access key if there is no copy; then run "
+                          + takeOver)));
       written
           .failure()
-          .ifPresent(
-              reason ->
-                  problems.add(
-                      new Problem(
-                          Phrase.of("failure", "fails").withDetail(": " + reason),
-                          "repair the connection, or give 'ninebark backup start' a new access key")));
+          .ifPresent(reason ->
+              problems.add(
+                  new Problem(
+                      Phrase.of("failure", "fails").withDetail(": " + reason),
+                      "repair the connection, or give 'ninebark backup start' a new access key")));
     }
     return problems;
   }
@@ -158,13 +155,12 @@ public record BackupStatus(
     var problems = new ArrayList<Problem>();
     state
         .damage(plan)
-        .ifPresent(
-            damage ->
-                problems.add(
-                    new Problem(
-                        Phrase.of("damage", "has lost data at the provider")
-                            .withDetail(": " + damage.first()),
-                        "'ninebark backup check' finds all that is lost, which is then uploaded again")));
+        .ifPresent(damage ->
+            problems.add(
+                new Problem(
+                    Phrase.of("damage", "has lost data at the provider")
+                        .withDetail(": " + damage.first()),
+                    "'ninebark backup check' finds all that is lost, which is then uploaded again")));
     if (state.adopted(plan).isPresent()) {
       problems.add(
           new Problem(

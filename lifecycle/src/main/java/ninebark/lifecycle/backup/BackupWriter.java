@@ -79,13 +79,12 @@ final class BackupWriter {
       if (!Thread.currentThread().isInterrupted() && !(failure instanceof SupersededException)) {
         var reason = Texts.withoutControls(Failures.describe(failure));
         var failed = before.withFailure(Optional.of(reason));
-        sharedState.update(
-            current -> {
-              // If the record has changed, another gateway has newer knowledge of the backup.
-              if (current.written(plan).equals(before) && !failed.equals(before)) {
-                current.save(failed);
-              }
-            });
+        sharedState.update(current -> {
+          // If the record has changed, another gateway has newer knowledge of the backup.
+          if (current.written(plan).equals(before) && !failed.equals(before)) {
+            current.save(failed);
+          }
+        });
       }
       throw failure;
     }
@@ -114,21 +113,20 @@ final class BackupWriter {
   /** Writes a successor of the manifest of the last round, with the same content. */
   void repeat(BackupPlan plan) throws IOException {
     var next = manifests().repeat(manifests().head().orElseThrow().clock(), Optional.empty());
-    sharedState.update(
-        current -> {
-          var before = current.written(plan);
-          if (before.head().filter(next.time()::isBefore).isPresent()) {
-            throw SupersededException.byAnotherGateway();
-          }
-          current.save(
-              new BackupState.Written(
-                  before.url(),
-                  Optional.of(next.time()),
-                  before.completeUntil(),
-                  before.unreadableCount(),
-                  before.withheld(),
-                  Optional.empty()));
-        });
+    sharedState.update(current -> {
+      var before = current.written(plan);
+      if (before.head().filter(next.time()::isBefore).isPresent()) {
+        throw SupersededException.byAnotherGateway();
+      }
+      current.save(
+          new BackupState.Written(
+              before.url(),
+              Optional.of(next.time()),
+              before.completeUntil(),
+              before.unreadableCount(),
+              before.withheld(),
+              Optional.empty()));
+    });
   }
 
   /** Returns the chain that the last round has continued. */
@@ -214,14 +212,13 @@ final class BackupWriter {
       }
       var result = upload();
       var withheld = hasCaughtUp ? Optional.<Instant>empty() : missing;
-      state.update(
-          current -> {
-            if (takesOver) {
-              current.setRole(plan, Role.WRITER, Optional.empty());
-              current.endTakeOver(plan);
-            }
-            saveResult(current, result.manifest(), withheld);
-          });
+      state.update(current -> {
+        if (takesOver) {
+          current.setRole(plan, Role.WRITER, Optional.empty());
+          current.endTakeOver(plan);
+        }
+        saveResult(current, result.manifest(), withheld);
+      });
       return result.hasMore();
     }
 
@@ -400,9 +397,8 @@ final class BackupWriter {
               .filter(tip -> tip.store().equals(source.store()))
               .filter(tip -> !sent.has(tip.link()))
               .filter(tip -> isNewestKey(tip.keyVersion()))
-              .filter(
-                  tip ->
-                      !plan.hasObjectLock() || lastWritten.stream().allMatch(tip.time()::isAfter))
+              .filter(tip ->
+                  !plan.hasObjectLock() || lastWritten.stream().allMatch(tip.time()::isAfter))
               .findFirst();
       var base = ahead.isPresent() ? Optional.of(archive.manifests().read(ahead.get())) : head;
       var kept = base.map(ManifestSummary::of);

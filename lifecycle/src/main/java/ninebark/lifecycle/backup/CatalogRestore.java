@@ -98,9 +98,8 @@ final class CatalogRestore {
           decision
               .primary()
               .filter(primary -> primary.isBackup() && primary.has(id))
-              .filter(
-                  backup ->
-                      order.mayPredate(SourceOrder.positionOf(backup.manifest(), saved.bucket())))
+              .filter(backup ->
+                  order.mayPredate(SourceOrder.positionOf(backup.manifest(), saved.bucket())))
               .isPresent();
       long addedCount =
           versions.restoreInto(here, order, mayBeOlder ? attempt::fallBack : () -> {});

@@ -172,14 +172,13 @@ final class ContentCheck implements AutoCloseable {
     try (var requests = new ParallelRequests(PARALLEL_READS)) {
       for (var pack : packs) {
         long length = listed.find(pack).orElseThrow();
-        requests.start(
-            () -> {
-              try {
-                archive.verify(pack, length);
-              } catch (DamagedObjectException lost) {
-                failures.put(pack, lost);
-              }
-            });
+        requests.start(() -> {
+          try {
+            archive.verify(pack, length);
+          } catch (DamagedObjectException lost) {
+            failures.put(pack, lost);
+          }
+        });
         readBytes += length;
         transcript.setProgress(Amounts.bytes(readBytes) + " read");
       }
@@ -314,10 +313,9 @@ final class ContentCheck implements AutoCloseable {
     var sparse =
         liveBytes.stream()
             .filter(pack -> packs.contains(pack) && pack.created().isBefore(compactBefore))
-            .filter(
-                pack ->
-                    2 * liveBytes.find(pack).orElseThrow()
-                        < Math.max(SMALL_PACK_BYTES, packs.find(pack).orElseThrow()));
+            .filter(pack ->
+                2 * liveBytes.find(pack).orElseThrow()
+                    < Math.max(SMALL_PACK_BYTES, packs.find(pack).orElseThrow()));
     var neededFirst =
         Stream.concat(
             damaged.stream().filter(liveBytes::contains),
@@ -336,14 +334,13 @@ final class ContentCheck implements AutoCloseable {
             locks,
             versionCount,
             packs.totalBytes());
-    state.update(
-        current ->
-            current.save(
-                current
-                    .checked(plan)
-                    .filter(other -> other.problemCount() > 0 && history.isOvertakenBy(other))
-                    .map(other -> withProblemsOf(other, result))
-                    .orElse(result)));
+    state.update(current ->
+        current.save(
+            current
+                .checked(plan)
+                .filter(other -> other.problemCount() > 0 && history.isOvertakenBy(other))
+                .map(other -> withProblemsOf(other, result))
+                .orElse(result)));
     state.endReading(plan);
     if (history.reported().isPresent()) {
       state.forget(plan, history.reported().get());

@@ -61,11 +61,10 @@ final class IdentityRestore {
     transcript.note("users, policies and keys: " + add(wanted) + " restored");
     here.keySet().stream()
         .filter(name -> !saved.containsKey(name))
-        .forEach(
-            name ->
-                transcript.note(
-                    name
-                        + ": is not in this restore point, and stays. If it had been deleted, delete it again before clients can reach the store"));
+        .forEach(name ->
+            transcript.note(
+                name
+                    + ": is not in this restore point, and stays. If it had been deleted, delete it again before clients can reach the store"));
   }
 
   /** An earlier restore point brings back the access keys that were replaced after a theft. */
@@ -85,10 +84,9 @@ final class IdentityRestore {
         transcript.note("KMS key " + arn + ": restored");
       }
     }
-    missing.forEach(
-        arn ->
-            transcript.problem(
-                "KMS key " + arn + ": was destroyed or is lost, so its objects cannot be read"));
+    missing.forEach(arn ->
+        transcript.problem(
+            "KMS key " + arn + ": was destroyed or is lost, so its objects cannot be read"));
   }
 
   /** Names the KMS keys whose deletion is pending, as far as they concern this restore. */
@@ -114,9 +112,8 @@ final class IdentityRestore {
                   .collect(Collectors.toMap(name -> name, saved::get)));
       result
           .refused()
-          .forEach(
-              name ->
-                  transcript.problem(name + ": is newer here, or another user has its access key"));
+          .forEach(name ->
+              transcript.problem(name + ": is newer here, or another user has its access key"));
       count += result.count();
     }
     return count;

@@ -57,17 +57,15 @@ record LockExtension(Archive archive, BackupState state, BackupPlan plan, PackSi
     boolean isLate = last.extended().plus(BackupPlan.LOCK_MARGIN).isBefore(now);
     boolean needsAll = !moments.isEmpty() || isShort(last.keep()) || isLate;
     var cursor =
-        interrupted.filter(
-            found ->
-                found.keep().equals(plan.keep())
-                    && !found.began().isAfter(now)
-                    && (found.isOfAllMoments() || !needsAll));
+        interrupted.filter(found ->
+            found.keep().equals(plan.keep())
+                && !found.began().isAfter(now)
+                && (found.isOfAllMoments() || !needsAll));
     var start =
         cursor
-            .map(
-                found ->
-                    new BackupState.Locking(
-                        found.url(), found.began(), found.keep(), needsAll, found.after()))
+            .map(found ->
+                new BackupState.Locking(
+                    found.url(), found.began(), found.keep(), needsAll, found.after()))
             .orElse(
                 new BackupState.Locking(
                     plan.access().url(), now, plan.keep(), needsAll, new StripeId(0, 0)));

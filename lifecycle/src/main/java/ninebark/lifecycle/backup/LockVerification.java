@@ -188,10 +188,9 @@ final class LockVerification implements AutoCloseable {
       table
           .keys()
           .filter(isKept.negate())
-          .filter(
-              key ->
-                  new SplittableRandom(key.millis() ^ key.number()).nextInt(dayCount)
-                      != Math.floorMod(today, dayCount))
+          .filter(key ->
+              new SplittableRandom(key.millis() ^ key.number()).nextInt(dayCount)
+                  != Math.floorMod(today, dayCount))
           .forEach(table::remove);
     }
   }
@@ -259,9 +258,8 @@ final class LockVerification implements AutoCloseable {
     void run() throws IOException {
       try (var requests = new ParallelRequests(ParallelRequests.SMALL)) {
         unlistedCount =
-            forEachVersion(
-                (key, object, end) ->
-                    requests.start(() -> add(key, stateOf(object.name(), object.version(), end))));
+            forEachVersion((key, object, end) ->
+                requests.start(() -> add(key, stateOf(object.name(), object.version(), end))));
         requests.await();
         // The mark comes first, because the new locks remove the evidence.
         if (countOf(LockState.UNLOCKED) > 0) {
@@ -340,16 +338,15 @@ final class LockVerification implements AutoCloseable {
     /** Locks all versions of a name, for the same reason as a {@link LockExtension}. */
     private void lockAgain(ParallelRequests requests) throws IOException {
       long _ =
-          forEachVersion(
-              (key, object, _) -> {
-                var finding = findings.find(key).filter(Finding::needsLock);
-                if (finding.isPresent()) {
-                  if (firstUnlocked.isEmpty() && finding.get().best == LockState.UNLOCKED) {
-                    firstUnlocked = Optional.of(object.name());
-                  }
-                  requests.start(() -> lock(object));
-                }
-              });
+          forEachVersion((key, object, _) -> {
+            var finding = findings.find(key).filter(Finding::needsLock);
+            if (finding.isPresent()) {
+              if (firstUnlocked.isEmpty() && finding.get().best == LockState.UNLOCKED) {
+                firstUnlocked = Optional.of(object.name());
+              }
+              requests.start(() -> lock(object));
+            }
+          });
       requests.await();
     }
 

@@ -37,12 +37,11 @@ record LostVersions(RestoreTarget target, Set<GroupId> groups, Set<GroupId> brok
     return target
         .index()
         .query(new Query.ReadClusterMap())
-        .map(
-            map ->
-                new LostVersions(
-                    target,
-                    select(map, group -> isAtRisk(map, group)),
-                    select(map, group -> isBroken(map, group))))
+        .map(map ->
+            new LostVersions(
+                target,
+                select(map, group -> isAtRisk(map, group)),
+                select(map, group -> isBroken(map, group))))
         .filter(lost -> !lost.groups.isEmpty());
   }
 

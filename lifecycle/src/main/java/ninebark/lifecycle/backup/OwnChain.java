@@ -70,9 +70,8 @@ record OwnChain(Archive archive, BackupState state, BackupPlan plan, UUID store)
     return archive
         .manifests()
         .find(link)
-        .filter(
-            found ->
-                !link.digest().isEmpty() || found.keyVersion() == archive.cipher().newestVersion());
+        .filter(found ->
+            !link.digest().isEmpty() || found.keyVersion() == archive.cipher().newestVersion());
   }
 
   /**
@@ -103,9 +102,8 @@ record OwnChain(Archive archive, BackupState state, BackupPlan plan, UUID store)
         // Forged manifests may be very large, and one of them is enough to stop the writer.
         found
             .filter(other -> continues(other.manifest(), head))
-            .filter(
-                other ->
-                    !hasReplacedKey(other) || successors.stream().noneMatch(this::hasReplacedKey))
+            .filter(other ->
+                !hasReplacedKey(other) || successors.stream().noneMatch(this::hasReplacedKey))
             .ifPresent(successors::add);
       }
     }
@@ -176,9 +174,8 @@ record OwnChain(Archive archive, BackupState state, BackupPlan plan, UUID store)
    * @param abandoned the tips that it gives up
    */
   void record(Manifest next, List<Instant> abandoned) throws IOException {
-    state.update(
-        current ->
-            current.save(plan, added(current.sent(plan), current.head(plan), next, abandoned)));
+    state.update(current ->
+        current.save(plan, added(current.sent(plan), current.head(plan), next, abandoned)));
   }
 
   private static BackupState.Sent added(

@@ -136,14 +136,13 @@ final class Pruning {
       ParallelRequests requests, Instant created, Provider.Listed object, Runnable afterwards)
       throws IOException {
     if (!isLocked(created)) {
-      requests.start(
-          () -> {
-            if (archive.provider().delete(object)) {
-              synchronized (this) {
-                afterwards.run();
-              }
-            }
-          });
+      requests.start(() -> {
+        if (archive.provider().delete(object)) {
+          synchronized (this) {
+            afterwards.run();
+          }
+        }
+      });
     }
   }
 }

@@ -181,9 +181,8 @@ final class RehearsalComparison {
     }
     changedCount += before - differences.size();
     var doubt = isWhole ? "" : "; it may have changed more than a day ago, during this rehearsal";
-    differences.forEach(
-        (key, text) ->
-            transcript.problem("%s/%s: %s%s".formatted(bucket.name(), key, text, doubt)));
+    differences.forEach((key, text) ->
+        transcript.problem("%s/%s: %s%s".formatted(bucket.name(), key, text, doubt)));
     differences.clear();
   }
 

@@ -83,18 +83,15 @@ public record Rehearsals(RestoreTarget live, Provider.Connector providers, Place
     var plan =
         state
             .plan()
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "this store has no backup; see 'ninebark backup start --help'"));
+            .orElseThrow(() ->
+                new IOException("this store has no backup; see 'ninebark backup start --help'"));
     var written =
         state
             .written(plan)
             .head()
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "the backup has no restore point yet; see 'ninebark backup status'"));
+            .orElseThrow(() ->
+                new IOException(
+                    "the backup has no restore point yet; see 'ninebark backup status'"));
     job.start(
         request.toString(),
         transcript -> {

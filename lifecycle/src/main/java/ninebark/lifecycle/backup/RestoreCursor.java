@@ -45,11 +45,10 @@ final class RestoreCursor {
     state
         .restoring()
         .filter(saved -> saved.restore.equals(restore))
-        .ifPresent(
-            saved -> {
-              positions.putAll(saved.positions);
-              kmsKeys.addAll(saved.kmsKeys);
-            });
+        .ifPresent(saved -> {
+          positions.putAll(saved.positions);
+          kmsKeys.addAll(saved.kmsKeys);
+        });
   }
 
   /** Returns the KMS keys so far, to which the restore adds. */

@@ -144,18 +144,17 @@ record SourceOrder(
   Optional<HeldBucket> after(Bucket saved, boolean isWhole, boolean hasAllSettings) {
 
     return origin
-        .map(
-            known ->
-                new Origin(
-                    known.id(),
-                    Optional.of(saved.created()),
-                    hasAllSettings
-                        ? Math.max(known.settingsEpoch(), saved.epoch())
-                        : known.settingsEpoch(),
-                    isWhole && isNewer() ? position : known.newest(),
-                    isWhole && !isTier && position.isAfter(known.complete())
-                        ? position
-                        : known.complete()))
+        .map(known ->
+            new Origin(
+                known.id(),
+                Optional.of(saved.created()),
+                hasAllSettings
+                    ? Math.max(known.settingsEpoch(), saved.epoch())
+                    : known.settingsEpoch(),
+                isWhole && isNewer() ? position : known.newest(),
+                isWhole && !isTier && position.isAfter(known.complete())
+                    ? position
+                    : known.complete()))
         .map(next -> new HeldBucket(heldSince, Optional.of(next)));
   }
 }

@@ -171,12 +171,11 @@ final class StoreRestore {
   private void restoreRetention(Manifest manifest) throws IOException {
     var state = new BackupState(target.index(), target.cipher());
     if (request.scope().bucket().isEmpty() && manifest.keep().isPresent()) {
-      state.update(
-          current -> {
-            if (current.keep().isEmpty()) {
-              current.save(new BackupState.Keep("", manifest.keep().get()));
-            }
-          });
+      state.update(current -> {
+        if (current.keep().isEmpty()) {
+          current.save(new BackupState.Keep("", manifest.keep().get()));
+        }
+      });
     }
   }
 
@@ -238,15 +237,12 @@ final class StoreRestore {
         primary
             .filter(PrimaryArchive::isBackup)
             .map(backup -> backup.manifest().store())
-            .filter(
-                id ->
-                    !ArchiveSource.idOfTier(id, request.tier().orElseThrow())
-                        .equals(ofTier.store()));
-    other.ifPresent(
-        id ->
-            transcript.problem(
-                "tier %1$s: its catalog of %2$s is not restored, because the store of the backup (%3$s) did not write it. If it is from a later store: ninebark recover resume, and then ninebark recover store --tier %1$s=%4$s. If it is from an earlier store: ninebark lifecycle tier resume %1$s"
-                    .formatted(request.tier().orElseThrow(), ofTier.time(), id, request.from())));
+            .filter(id ->
+                !ArchiveSource.idOfTier(id, request.tier().orElseThrow()).equals(ofTier.store()));
+    other.ifPresent(id ->
+        transcript.problem(
+            "tier %1$s: its catalog of %2$s is not restored, because the store of the backup (%3$s) did not write it. If it is from a later store: ninebark recover resume, and then ninebark recover store --tier %1$s=%4$s. If it is from an earlier store: ninebark lifecycle tier resume %1$s"
+                .formatted(request.tier().orElseThrow(), ofTier.time(), id, request.from())));
     return other.isPresent();
   }
 

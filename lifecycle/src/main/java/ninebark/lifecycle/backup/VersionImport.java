@@ -189,11 +189,10 @@ record VersionImport(
         .index()
         .query(new Query.ListParts(bucket.id(), info.key(), upload.id(), part.number() - 1, 1))
         .stream()
-        .anyMatch(
-            here ->
-                here.number() == part.number()
-                    && here.etag().equals(part.etag())
-                    && here.checksums().equals(part.checksums()));
+        .anyMatch(here ->
+            here.number() == part.number()
+                && here.etag().equals(part.etag())
+                && here.checksums().equals(part.checksums()));
   }
 
   /** Adds the annotations that the version lacks. */
@@ -327,9 +326,8 @@ record VersionImport(
         target
             .stripeKinds()
             .apply(storageClass)
-            .orElseThrow(
-                () ->
-                    new IOException("storage class " + storageClass + ": is no longer available"));
+            .orElseThrow(() ->
+                new IOException("storage class " + storageClass + ": is no longer available"));
     return target.stripes().write(owner, kind);
   }
 

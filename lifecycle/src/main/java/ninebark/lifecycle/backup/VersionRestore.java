@@ -236,10 +236,8 @@ final class VersionRestore {
 
   private static Optional<ObjectInfo> sameAs(ObjectInfo saved, Optional<VersionState> here) {
     return here.flatMap(VersionState::object)
-        .filter(
-            found ->
-                found.lastModified().equals(saved.lastModified())
-                    && found.etag().equals(saved.etag()));
+        .filter(found ->
+            found.lastModified().equals(saved.lastModified()) && found.etag().equals(saved.etag()));
   }
 
   /** Skips what an interrupted restore has finished, and returns the number of those versions. */

@@ -200,11 +200,10 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
             .description("Stripes erased after their grace time")
             .register(meters);
     loop = new BackgroundLoop("garbage collection", Cost.PER_CHANGE, interval(), this::runRound);
-    earlyPass.rounds.reportBacklog(
-        () ->
-            dueSince
-                .map(since -> Backlog.since(since, clock.instant(), ALLOWED_TIME))
-                .orElse(Backlog.NONE));
+    earlyPass.rounds.reportBacklog(() ->
+        dueSince
+            .map(since -> Backlog.since(since, clock.instant(), ALLOWED_TIME))
+            .orElse(Backlog.NONE));
   }
 
   /**

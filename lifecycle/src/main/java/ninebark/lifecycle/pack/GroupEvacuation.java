@@ -97,11 +97,10 @@ public final class GroupEvacuation {
    */
   private boolean isReencoding() throws IOException {
     return index.query(new Query.ListReencodings()).stream()
-        .noneMatch(
-            run ->
-                run.storageClass().equals(Reencoding.ALL)
-                    && run.encoding().equals(transitions.encoding())
-                    && run.stage() != Reencoding.Stage.RUNNING);
+        .noneMatch(run ->
+            run.storageClass().equals(Reencoding.ALL)
+                && run.encoding().equals(transitions.encoding())
+                && run.stage() != Reencoding.Stage.RUNNING);
   }
 
   private boolean moveReferenced(Set<GroupId> groups) throws IOException {

@@ -418,10 +418,9 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
     var places = new ArrayList<Place>();
     for (var groups : Relocation.similarGroups(current)) {
       if (groups.stream()
-          .anyMatch(
-              group ->
-                  new WriteSafety(current, group)
-                      .takesPack(disk -> disks.apply(disk).state().isSound()))) {
+          .anyMatch(group ->
+              new WriteSafety(current, group)
+                  .takesPack(disk -> disks.apply(disk).state().isSound()))) {
         places.add(place(current, groups, liveBytes, isTurningOver));
       }
     }

@@ -232,17 +232,15 @@ final class ReencodingBatch {
         });
     if (!small.isEmpty()
         && index.query(new Query.ReadFeatureLevel()) >= Content.Inline.PACKING_LEVEL) {
-      small.forEach(
-          (name, encodingClass) ->
-              bodies.computeIfAbsent(encodingClass, _ -> new ArrayList<>()).add(name));
+      small.forEach((name, encodingClass) ->
+          bodies.computeIfAbsent(encodingClass, _ -> new ArrayList<>()).add(name));
       collected.addAll(small.keySet());
     }
-    versions.forEach(
-        (name, version) -> {
-          if (collected.contains(name) || version.isRewritten || version.hasFailed) {
-            waiting.put(name, version);
-          }
-        });
+    versions.forEach((name, version) -> {
+      if (collected.contains(name) || version.isRewritten || version.hasFailed) {
+        waiting.put(name, version);
+      }
+    });
   }
 
   private void recompress(List<LifecycleCandidate> page, Map<VersionName, Version> versions)
@@ -268,11 +266,10 @@ final class ReencodingBatch {
     var tasks = new ArrayList<Callable<Void>>();
     for (var candidate : page) {
       if (due.contains(candidate.name()) && candidate.kind() instanceof Kind.Stored stored) {
-        tasks.add(
-            () -> {
-              recompress(candidate, stored, versions.get(candidate.name()));
-              return null;
-            });
+        tasks.add(() -> {
+          recompress(candidate, stored, versions.get(candidate.name()));
+          return null;
+        });
       }
     }
     transitions.runConcurrently(tasks);

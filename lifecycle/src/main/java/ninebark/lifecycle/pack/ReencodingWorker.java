@@ -175,11 +175,10 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
     var walked =
         last(Reencoding.ALL)
             .filter(run -> !isComplete(run))
-            .map(
-                run ->
-                    run.createdAfter().equals(Instant.EPOCH)
-                        ? run.started()
-                        : run.createdAfter().plus(day.multipliedBy(2)));
+            .map(run ->
+                run.createdAfter().equals(Instant.EPOCH)
+                    ? run.started()
+                    : run.createdAfter().plus(day.multipliedBy(2)));
     dueAt = Stream.concat(queued.stream(), walked.stream()).min(Comparator.naturalOrder());
     nextMeasurement = Deadline.after(config.interval());
   }

@@ -213,9 +213,8 @@ public final class TransitionWorker {
     private String targetClass(ObjectInfo info) {
       return tierChange
           .map(Command.TierChange::to)
-          .or(
-              () ->
-                  isReencoding() ? info.accessHistory().map(AccessHistory::tier) : Optional.empty())
+          .or(() ->
+              isReencoding() ? info.accessHistory().map(AccessHistory::tier) : Optional.empty())
           .map(AccessTier::equivalentClass)
           .orElse(to);
     }
@@ -432,10 +431,9 @@ public final class TransitionWorker {
      */
     private boolean weakensCopies(List<Extent> extents) throws IOException {
       return holders().stream()
-          .anyMatch(
-              holder ->
-                  extents.stream()
-                      .anyMatch(extent -> holder.forbids(map.get(), extent, kind.scheme())));
+          .anyMatch(holder ->
+              extents.stream()
+                  .anyMatch(extent -> holder.forbids(map.get(), extent, kind.scheme())));
     }
 
     private Set<VersionExtents.Holder> holders() throws IOException {
@@ -462,12 +460,11 @@ public final class TransitionWorker {
     /** Such data goes by the disks, because its old tier drops it from its catalog at once. */
     private boolean isInOtherTier(List<Extent> extents) {
       return extents.stream()
-          .anyMatch(
-              extent ->
-                  switch (extent.location()) {
-                    case Extent.OwnStripe _, Extent.InPack _ -> false;
-                    case Extent.Remote place -> !place.tier().equals(request.targetClass(info));
-                  });
+          .anyMatch(extent ->
+              switch (extent.location()) {
+                case Extent.OwnStripe _, Extent.InPack _ -> false;
+                case Extent.Remote place -> !place.tier().equals(request.targetClass(info));
+              });
     }
 
     /** Looks at all parts, because an interrupted attempt has moved only the first ones. */

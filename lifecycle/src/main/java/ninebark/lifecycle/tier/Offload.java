@@ -134,10 +134,9 @@ final class Offload {
     var batch = new LinkedHashMap<Query.VersionName, Map<StoredForm, Extent>>();
     for (int count = 0; count < BATCH_BLOBS; ) {
       var entry =
-          catalog.nextIf(
-              next ->
-                  next.key().bucket() == bucket.value()
-                      && (!continuesParts || next.item() instanceof Item.Part));
+          catalog.nextIf(next ->
+              next.key().bucket() == bucket.value()
+                  && (!continuesParts || next.item() instanceof Item.Part));
       if (entry.isEmpty()) {
         break;
       }
@@ -195,12 +194,11 @@ final class Offload {
             }
           }
         });
-    batch.forEach(
-        (version, unused) -> {
-          if (!unused.isEmpty()) {
-            host.onOutdated(bucket, version.key());
-          }
-        });
+    batch.forEach((version, unused) -> {
+      if (!unused.isEmpty()) {
+        host.onOutdated(bucket, version.key());
+      }
+    });
     return List.copyOf(moves.values());
   }
 
@@ -234,14 +232,11 @@ final class Offload {
       var bytes = archive.readUnverified(start.stripe(), start.offset(), length);
       return neighbours.stream()
           .map(Move::to)
-          .allMatch(
-              blob -> {
-                var digest = Sha256.start();
-                digest.update(bytes, blob.offset() - start.offset(), blob.storedLength());
-                return HexFormat.of()
-                    .formatHex(digest.digest())
-                    .equals(blob.requireRemote().sha256());
-              });
+          .allMatch(blob -> {
+            var digest = Sha256.start();
+            digest.update(bytes, blob.offset() - start.offset(), blob.storedLength());
+            return HexFormat.of().formatHex(digest.digest()).equals(blob.requireRemote().sha256());
+          });
     } catch (DamagedObjectException _) {
       return false;
     }
@@ -282,10 +277,9 @@ final class Offload {
             new Command.MoveStripes(
                 moves.getFirst().partition,
                 moves.stream()
-                    .map(
-                        move ->
-                            new Command.ExtentMove(
-                                move.reference, List.of(move.from), List.of(move.to)))
+                    .map(move ->
+                        new Command.ExtentMove(
+                            move.reference, List.of(move.from), List.of(move.to)))
                     .toList()));
     isComplete &= reply instanceof Reply.MoveStripes.Moved(var skipped) && skipped.isEmpty();
   }

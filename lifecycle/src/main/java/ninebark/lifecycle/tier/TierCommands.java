@@ -118,13 +118,12 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
       boolean isNew = new Archive(provider, tiers.cipher).manifests().list().isEmpty();
       var now = tiers.clock.instant();
       var added = isNew ? Tier.empty(settings, epoch, now) : Tier.paused(settings, epoch, now);
-      tiers.update(
-          stored -> {
-            require(stored.find(added.name()).isEmpty(), changedMeanwhile(added.name()));
-            requireRoom(stored.all());
-            stored.deleteProgress(added.name());
-            stored.save(added);
-          });
+      tiers.update(stored -> {
+        require(stored.find(added.name()).isEmpty(), changedMeanwhile(added.name()));
+        requireRoom(stored.all());
+        stored.deleteProgress(added.name());
+        stored.save(added);
+      });
     }
   }
 
@@ -156,11 +155,10 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
           isClaimed(provider, old.name(), old.epoch()),
           exists + ", and " + settings.url() + " does not have its data");
     }
-    tiers.update(
-        stored -> {
-          var now = inSameFolder(stored, old);
-          stored.save(now.withSettings(settings.or(now.settings()), tiers.clock.instant()));
-        });
+    tiers.update(stored -> {
+      var now = inSameFolder(stored, old);
+      stored.save(now.withSettings(settings.or(now.settings()), tiers.clock.instant()));
+    });
   }
 
   private boolean isClaimed(Provider provider, String name, int epoch) throws IOException {
@@ -189,16 +187,15 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
     }
     var settings = Settings.of(name, access.url(), access.accessKeyId(), access.secret());
     int claimed = epoch;
-    tiers.update(
-        stored -> {
-          var old = stored.find(name);
-          requireAbsentOrAt(old, access);
-          stored.save(
-              Tier.paused(
-                  old.map(Tier::settings).map(settings::or).orElse(settings),
-                  claimed,
-                  tiers.clock.instant()));
-        });
+    tiers.update(stored -> {
+      var old = stored.find(name);
+      requireAbsentOrAt(old, access);
+      stored.save(
+          Tier.paused(
+              old.map(Tier::settings).map(settings::or).orElse(settings),
+              claimed,
+              tiers.clock.instant()));
+    });
   }
 
   private static void requireAbsentOrAt(Optional<Tier> tier, ProviderAccess access)
@@ -212,15 +209,14 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
 
   @Override
   public void addOptions(String name, TierOptions saved) throws IOException {
-    tiers.update(
-        stored -> {
-          var tier = stored.require(name);
-          var settings = saved.addTo(tier.settings());
-          if (!settings.equals(tier.settings())) {
-            validateOptions(settings);
-            stored.save(tier.withSettings(settings, tiers.clock.instant()));
-          }
-        });
+    tiers.update(stored -> {
+      var tier = stored.require(name);
+      var settings = saved.addTo(tier.settings());
+      if (!settings.equals(tier.settings())) {
+        validateOptions(settings);
+        stored.save(tier.withSettings(settings, tiers.clock.instant()));
+      }
+    });
   }
 
   @Override
@@ -274,11 +270,10 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
 
   /** Sends no more data to a tier. Re-encoding then brings its data back. */
   public void drain(String name) throws IOException {
-    tiers.update(
-        stored ->
-            stored.save(
-                notRemoving(stored.require(name))
-                    .withStage(Tier.Stage.DRAINING, tiers.clock.instant())));
+    tiers.update(stored ->
+        stored.save(
+            notRemoving(stored.require(name))
+                .withStage(Tier.Stage.DRAINING, tiers.clock.instant())));
   }
 
   /** Ends a drain or a pause. The provider will lose the versions that this store lacks. */
@@ -288,12 +283,11 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
     PartialBackup.requestTakeOver(tiers.index, tiers.cipher, name, tier.access());
     try (var provider = tiers.providers.connect(tier.access())) {
       var newest = TierFolder.newestTime(new Archive(provider, tiers.cipher, Optional.of(name)));
-      tiers.update(
-          stored ->
-              stored.save(
-                  inSameFolder(stored, tier)
-                      .withStage(Tier.Stage.ACTIVE, tiers.clock.instant())
-                      .confirm(newest)));
+      tiers.update(stored ->
+          stored.save(
+              inSameFolder(stored, tier)
+                  .withStage(Tier.Stage.ACTIVE, tiers.clock.instant())
+                  .confirm(newest)));
     }
   }
 
@@ -309,14 +303,13 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
         bytes == 0,
         "tier %s: has the only copy of %s. Delete those objects, or run 'ninebark lifecycle tier drain %s'"
             .formatted(name, Amounts.bytes(bytes), name));
-    tiers.update(
-        stored -> {
-          var tier = stored.find(name);
-          if (tier.isPresent()) {
-            var removing = tier.get().withStage(Tier.Stage.REMOVING, tiers.clock.instant());
-            stored.save(keepsFolder ? removing.pause() : removing);
-          }
-        });
+    tiers.update(stored -> {
+      var tier = stored.find(name);
+      if (tier.isPresent()) {
+        var removing = tier.get().withStage(Tier.Stage.REMOVING, tiers.clock.instant());
+        stored.save(keepsFolder ? removing.pause() : removing);
+      }
+    });
     try {
       for (var deadline = Deadline.after(REMOVAL_WAIT);
           tiers.find(name).isPresent() && deadline.left().isPositive();

@@ -93,11 +93,10 @@ public record TierStatus(
     var check = ": run 'ninebark lifecycle tier check " + tier.name() + "'";
     progress
         .damage()
-        .ifPresent(
-            first ->
-                problems.add(
-                    Phrase.of("damage", "has lost data at the provider")
-                        .withDetail(" (" + first + ")" + check)));
+        .ifPresent(first ->
+            problems.add(
+                Phrase.of("damage", "has lost data at the provider")
+                    .withDetail(" (" + first + ")" + check)));
     var remedy =
         tier.isPaused() || hold.covers(RestoreHold.Scope.STORE)
             ? "If a copy of this server wrote it, stop that copy before you resume, because it could delete data that this store needs"
@@ -105,13 +104,12 @@ public record TierStatus(
                 .formatted(tier.name());
     progress
         .rival()
-        .ifPresent(
-            time ->
-                problems.add(
-                    Phrase.of(
-                        "rival",
-                        "has a manifest that this store did not write (%s). %s"
-                            .formatted(time, remedy))));
+        .ifPresent(time ->
+            problems.add(
+                Phrase.of(
+                    "rival",
+                    "has a manifest that this store did not write (%s). %s"
+                        .formatted(time, remedy))));
     problems.addAll(checkProblems(tier, progress, check, now));
     return new TierStatus(
         tier.name(),

@@ -191,17 +191,15 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
     var wanted = setup.isBackgroundLeader.getAsBoolean() ? tiers.all() : List.<Tier>of();
     boolean isHeld =
         !wanted.isEmpty() && new RestoreHold(tiers.index).state().covers(RestoreHold.Scope.STORE);
-    running.forEach(
-        (name, uploads) -> {
-          if (uploads.isHeld != isHeld
-              || wanted.stream()
-                  .noneMatch(
-                      tier ->
-                          tier.name().equals(name)
-                              && tier.changed().equals(uploads.folder.tier.changed()))) {
-            running.remove(name).close();
-          }
-        });
+    running.forEach((name, uploads) -> {
+      if (uploads.isHeld != isHeld
+          || wanted.stream()
+              .noneMatch(tier ->
+                  tier.name().equals(name)
+                      && tier.changed().equals(uploads.folder.tier.changed()))) {
+        running.remove(name).close();
+      }
+    });
     for (var tier : wanted) {
       if (!running.containsKey(tier.name())) {
         var uploads = new Uploads(tier, isHeld);

@@ -75,14 +75,13 @@ public final class Tiers implements RemoteClasses, RemotePacks, AutoCloseable {
         known = new Known(number, rows, byName);
       }
     }
-    readers.forEach(
-        (name, reader) -> {
-          boolean isCurrent =
-              find(name).filter(tier -> tier.access().equals(reader.access)).isPresent();
-          if (!isCurrent && readers.remove(name, reader)) {
-            reader.close();
-          }
-        });
+    readers.forEach((name, reader) -> {
+      boolean isCurrent =
+          find(name).filter(tier -> tier.access().equals(reader.access)).isPresent();
+      if (!isCurrent && readers.remove(name, reader)) {
+        reader.close();
+      }
+    });
   }
 
   private Map<String, Tier> decode(List<Report> rows) throws IOException {

@@ -328,9 +328,8 @@ class LargeArchiveTest {
       provider
           .objects
           .keySet()
-          .removeIf(
-              name ->
-                  ArchiveFormat.packOf(name).filter(pack -> !needed.contains(pack)).isPresent());
+          .removeIf(name ->
+              ArchiveFormat.packOf(name).filter(pack -> !needed.contains(pack)).isPresent());
     }
   }
 

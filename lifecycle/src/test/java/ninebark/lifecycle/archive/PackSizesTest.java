@@ -61,10 +61,9 @@ class PackSizesTest {
     try (var sizes = new PackSizes()) {
       Thread.currentThread().interrupt();
       try {
-        assertThatThrownBy(
-                () ->
-                    LongStream.range(0, 100_000)
-                        .forEach(number -> sizes.put(new StripeId(number, 0), 1)))
+        assertThatThrownBy(() ->
+                LongStream.range(0, 100_000)
+                    .forEach(number -> sizes.put(new StripeId(number, 0), 1)))
             .isInstanceOf(UncheckedIOException.class)
             .hasMessageContaining("temporary folder");
       } finally {

@@ -153,13 +153,12 @@ class RestorePointSearchTest {
     private void add(StoredManifest stored, boolean isGarbled) throws IOException {
       var elsewhere = new MemoryProvider();
       new Archive(elsewhere, KEY_FILES.getLast()).manifests().create(stored, Optional.empty());
-      elsewhere.objects.forEach(
-          (name, intact) -> {
-            var bytes = isGarbled ? Arrays.copyOf(intact, intact.length - 1) : intact;
-            if (provider.objects.putIfAbsent(name, bytes) != null) {
-              provider.planted.computeIfAbsent(name, _ -> new ArrayList<>()).addFirst(bytes);
-            }
-          });
+      elsewhere.objects.forEach((name, intact) -> {
+        var bytes = isGarbled ? Arrays.copyOf(intact, intact.length - 1) : intact;
+        if (provider.objects.putIfAbsent(name, bytes) != null) {
+          provider.planted.computeIfAbsent(name, _ -> new ArrayList<>()).addFirst(bytes);
+        }
+      });
     }
 
     void attack() throws IOException {

@@ -123,25 +123,24 @@ class BackupFailuresTest {
 
   @Test
   void no_failed_request_of_a_round_loses_a_change_or_conceals_a_removed_lock() {
-    FailingCalls.sweep(
-        calls -> {
-          createLockedStore();
-          provider.locks.clear();
-          store.put("ledger", "second");
-          store.restart(store.index, calls.of(Provider.class, provider));
+    FailingCalls.sweep(calls -> {
+      createLockedStore();
+      provider.locks.clear();
+      store.put("ledger", "second");
+      store.restart(store.index, calls.of(Provider.class, provider));
 
-          try {
-            store.backUp();
-          } catch (IOException reported) {
-            assertThat(reported).hasMessageContaining("a test has failed");
-          }
-          calls.heal();
-          store.backUp();
-          store.check();
+      try {
+        store.backUp();
+      } catch (IOException reported) {
+        assertThat(reported).hasMessageContaining("a test has failed");
+      }
+      calls.heal();
+      store.backUp();
+      store.check();
 
-          assertThat(store.status()).anyMatch(problem -> problem.contains("been locked"));
-          assertRestorable();
-        });
+      assertThat(store.status()).anyMatch(problem -> problem.contains("been locked"));
+      assertRestorable();
+    });
   }
 
   @Test
@@ -283,10 +282,8 @@ class BackupFailuresTest {
     var scope = new RestoreScope(Optional.empty(), Optional.empty(), "");
     var request = new RestoreRequest(store.plan.access(), scope, List.of(), false);
 
-    assertThatThrownBy(
-            () ->
-                new StoreRestore(restored.target(refusing), request, provider, new Transcript())
-                    .run())
+    assertThatThrownBy(() ->
+            new StoreRestore(restored.target(refusing), request, provider, new Transcript()).run())
         .hasMessageContaining("the index is offline");
     assertThat(restored.contents()).isEmpty();
   }

@@ -127,9 +127,8 @@ class BackupTrustTest {
     assertProblem(report, "overwritten or deleted");
     assertThat(report.toString()).doesNotContain("was changed", "is missing", "damaged");
     assertThat(provider.objects.keySet())
-        .allSatisfy(
-            name ->
-                assertThat(provider.locks.get(name)).isAfter(store.now.plus(Duration.ofDays(100))));
+        .allSatisfy(name ->
+            assertThat(provider.locks.get(name)).isAfter(store.now.plus(Duration.ofDays(100))));
 
     store.restart();
     store.put("ledger", "third");
@@ -261,9 +260,8 @@ class BackupTrustTest {
     store.plan = new BackupPlan(store.plan.access(), Duration.ofDays(100), true, store.now);
     assertProblem(store.check(), pack + ": was changed");
     assertThat(real)
-        .allSatisfy(
-            name ->
-                assertThat(provider.locks.get(name)).isAfter(store.now.plus(Duration.ofDays(100))));
+        .allSatisfy(name ->
+            assertThat(provider.locks.get(name)).isAfter(store.now.plus(Duration.ofDays(100))));
   }
 
   @Test
@@ -351,12 +349,11 @@ class BackupTrustTest {
     real.put("ledger", "second");
     var newest = real.backUp();
 
-    otherFolder.objects.forEach(
-        (name, bytes) -> {
-          if (fillsGap || !name.startsWith(withheld)) {
-            provider.objects.putIfAbsent(name, name.startsWith(withheld) ? new byte[1] : bytes);
-          }
-        });
+    otherFolder.objects.forEach((name, bytes) -> {
+      if (fillsGap || !name.startsWith(withheld)) {
+        provider.objects.putIfAbsent(name, name.startsWith(withheld) ? new byte[1] : bytes);
+      }
+    });
     assertThat(offered(real.successor().restore())).containsExactly(replayed, newest);
     assertThat(contentsAt(real, newest)).isEqualTo(real.contents());
     assertProblem(real.check(), "not written by this store");
@@ -421,13 +418,12 @@ class BackupTrustTest {
     assertThat(forger.backUp()).isEqualTo(head);
     var forged = new Archive(elsewhere, forger.cipher).manifests().read(head, 0).manifest();
     ForgedManifests.plantEnd(elsewhere, forger.cipher, forged, real.now);
-    elsewhere.objects.forEach(
-        (name, bytes) -> {
-          var original = provider.objects.putIfAbsent(name, bytes);
-          if (original != null && !Arrays.equals(original, bytes)) {
-            provider.planted.put(name, List.of(bytes));
-          }
-        });
+    elsewhere.objects.forEach((name, bytes) -> {
+      var original = provider.objects.putIfAbsent(name, bytes);
+      if (original != null && !Arrays.equals(original, bytes)) {
+        provider.planted.put(name, List.of(bytes));
+      }
+    });
 
     assertThat(contentsBeforeRotation(real, head.plusSeconds(30))).isEqualTo(real.contents());
     assertProblem(withOldKey.restoreAt(head.plusSeconds(30)), "newer key file");
@@ -506,9 +502,8 @@ class BackupTrustTest {
     elsewhere.now = elsewhere.now.plus(Duration.ofHours(1));
     store.now = elsewhere.backUp();
     // The records are copied as they are, and the data is changed.
-    otherFolder.objects.forEach(
-        (name, bytes) ->
-            provider.objects.put(name, bytes.length > 10_000 ? flipped(bytes, 100) : bytes));
+    otherFolder.objects.forEach((name, bytes) ->
+        provider.objects.put(name, bytes.length > 10_000 ? flipped(bytes, 100) : bytes));
 
     store.takeOver();
 
@@ -992,10 +987,9 @@ class BackupTrustTest {
     assertThat(real)
         .filteredOn(name -> name.startsWith(ArchiveFormat.PACKS))
         .isNotEmpty()
-        .allSatisfy(
-            name ->
-                assertThat(provider.locks.get(name))
-                    .isEqualTo(store.plan.lockedUntil(store.now).orElseThrow()));
+        .allSatisfy(name ->
+            assertThat(provider.locks.get(name))
+                .isEqualTo(store.plan.lockedUntil(store.now).orElseThrow()));
   }
 
   /**
@@ -1199,13 +1193,12 @@ class BackupTrustTest {
     assertThat(forger.backUp()).isEqualTo(chosen);
     store.keys.add(SECOND_KEY);
     store.backUp();
-    forgery.objects.forEach(
-        (name, bytes) -> {
-          var real = provider.objects.putIfAbsent(name, bytes);
-          if (real != null && !Arrays.equals(real, bytes)) {
-            provider.planted.put(name, List.of(bytes));
-          }
-        });
+    forgery.objects.forEach((name, bytes) -> {
+      var real = provider.objects.putIfAbsent(name, bytes);
+      if (real != null && !Arrays.equals(real, bytes)) {
+        provider.planted.put(name, List.of(bytes));
+      }
+    });
     namesOf(chosen.plusMillis(1)).forEach(name -> provider.planted.put(name, List.of(new byte[1])));
 
     // Only the first listing shows the folder.
@@ -1284,9 +1277,8 @@ class BackupTrustTest {
     }
 
     assertThat(provider.objects.keySet())
-        .allSatisfy(
-            name ->
-                assertThat(provider.locks.get(name)).isAfter(store.now.plus(Duration.ofDays(9))));
+        .allSatisfy(name ->
+            assertThat(provider.locks.get(name)).isAfter(store.now.plus(Duration.ofDays(9))));
   }
 
   @Test
@@ -1306,9 +1298,8 @@ class BackupTrustTest {
     assertProblem(store.check(), "not now");
 
     assertThat(first)
-        .allSatisfy(
-            name ->
-                assertThat(provider.locks.get(name)).isAfter(store.now.plus(store.plan.keep())));
+        .allSatisfy(name ->
+            assertThat(provider.locks.get(name)).isAfter(store.now.plus(store.plan.keep())));
   }
 
   /**
@@ -1442,9 +1433,8 @@ class BackupTrustTest {
       assertThat(question.choices()).containsExactly(forger.idOf(time), real.idOf(time));
     }
     assertThat(real.restore().lines())
-        .anyMatch(
-            line ->
-                line.contains(real.idOf(time).digest()) && line.contains("this store has written"));
+        .anyMatch(line ->
+            line.contains(real.idOf(time).digest()) && line.contains("this store has written"));
     assertThat(contentsAt(real, time)).isEqualTo(real.contents());
     var recovered = real.successor();
     assertClean(recovered.recover(List.of(real.idOf(time))));
@@ -1549,9 +1539,8 @@ class BackupTrustTest {
       store.now = store.now.plus(Duration.ofDays(1));
       assertClean(store.check());
       assertThat(provider.objects.keySet())
-          .allSatisfy(
-              name ->
-                  assertThat(provider.locks.get(name)).isAfter(store.now.plus(SmallStore.KEEP)));
+          .allSatisfy(name ->
+              assertThat(provider.locks.get(name)).isAfter(store.now.plus(SmallStore.KEEP)));
     }
   }
 
@@ -1713,12 +1702,11 @@ class BackupTrustTest {
       provider.objects.putAll(forged(time));
     }
     forged(beforeRotation)
-        .forEach(
-            (name, bytes) -> {
-              if (provider.objects.putIfAbsent(name, bytes) != null) {
-                provider.planted.put(name, List.of(bytes));
-              }
-            });
+        .forEach((name, bytes) -> {
+          if (provider.objects.putIfAbsent(name, bytes) != null) {
+            provider.planted.put(name, List.of(bytes));
+          }
+        });
 
     assertRestored(store);
     assertThat(contentsBeforeRotation(store, beforeRotation.plusSeconds(30))).isEqualTo(old);

@@ -50,97 +50,93 @@ class OverlappingRoundsTest {
   @CsvSource({"1, false, false", "1, true, false", "1, false, true", "20, false, false"})
   void the_backup_keeps_one_chain_wherever_another_gateway_overtakes_a_round(
       int roundCount, boolean readFails, boolean hasObjectLock) throws Exception {
-    atEachRead(
-        fixture -> {
-          var store = fixture.store;
-          store.plan =
-              new BackupPlan(store.plan.access(), SmallStore.KEEP, hasObjectLock, store.now);
-          store.backUp();
-          store.put("ledger", "second");
-          var failure =
-              fixture.interrupt(
-                  store::backUp,
-                  () -> {
-                    // This creates a new writer, while the old one is still in its round.
-                    store.restart();
-                    for (int round = 0; round < roundCount; round++) {
-                      store.put("key-" + round, "text");
-                      store.backUp();
-                    }
-                    if (readFails) {
-                      throw new IOException("timed out while another gateway took over");
-                    }
-                  });
+    atEachRead(fixture -> {
+      var store = fixture.store;
+      store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, hasObjectLock, store.now);
+      store.backUp();
+      store.put("ledger", "second");
+      var failure =
+          fixture.interrupt(
+              store::backUp,
+              () -> {
+                // This creates a new writer, while the old one is still in its round.
+                store.restart();
+                for (int round = 0; round < roundCount; round++) {
+                  store.put("key-" + round, "text");
+                  store.backUp();
+                }
+                if (readFails) {
+                  throw new IOException("timed out while another gateway took over");
+                }
+              });
 
-          failure.ifPresent(found -> assertThat(found).hasMessageContaining("another gateway"));
-          assertThat(store.state.written(store.plan).head()).contains(store.now);
-          assertSound(store);
-        });
+      failure.ifPresent(found -> assertThat(found).hasMessageContaining("another gateway"));
+      assertThat(store.state.written(store.plan).head()).contains(store.now);
+      assertSound(store);
+    });
   }
 
   @Test
   void an_overtaken_round_does_not_undo_a_take_over() throws Exception {
-    atEachRead(
-        fixture -> {
-          var store = fixture.store;
-          store.backUp();
-          var copy = store.copy(fixture.provider);
-          copy.put("ledger", "written by a copy");
-          copy.backUp();
-          store.now = copy.now;
+    atEachRead(fixture -> {
+      var store = fixture.store;
+      store.backUp();
+      var copy = store.copy(fixture.provider);
+      copy.put("ledger", "written by a copy");
+      copy.backUp();
+      store.now = copy.now;
 
-          var _ =
-              fixture.interrupt(
-                  store::backUp,
-                  () -> {
-                    store.restart();
-                    store.takeOver();
-                  });
+      var _ =
+          fixture.interrupt(
+              store::backUp,
+              () -> {
+                store.restart();
+                store.takeOver();
+              });
 
-          if (fixture.wasInterrupted()) {
-            var check = store.check();
-            assertThat(check.problemCount()).isZero();
-            assertThat(store.status()).isEmpty();
-            assertSound(store);
-          }
-        });
+      if (fixture.wasInterrupted()) {
+        var check = store.check();
+        assertThat(check.problemCount()).isZero();
+        assertThat(store.status()).isEmpty();
+        assertSound(store);
+      }
+    });
   }
 
   @ParameterizedTest
   @EnumSource
   void work_in_an_earlier_folder_does_not_hide_what_is_known_of_the_new_folder(Work work)
       throws Exception {
-    atEachRead(
-        fixture -> {
-          var store = fixture.store;
-          store.backUp();
-          store.put("ledger", "second");
-          switch (work) {
-            case ROUND, CHECK -> {}
-            // The store returns to this folder, so it has no result of a round here.
-            case FIRST_ROUND_THAT_FAILS -> store.state.save(writtenTo("between", store.now));
-            case ROUND_THAT_FINDS_A_LOSS ->
-                fixture.provider.objects.keySet().removeIf(name -> name.startsWith("packs/"));
-            case TAKE_OVER -> store.state.requestTakeOver(store.plan);
-          }
-          store.state.save(store.plan);
-          var rows = new AtomicReference<List<Report>>();
+    atEachRead(fixture -> {
+      var store = fixture.store;
+      store.backUp();
+      store.put("ledger", "second");
+      switch (work) {
+        case ROUND, CHECK -> {}
+        // The store returns to this folder, so it has no result of a round here.
+        case FIRST_ROUND_THAT_FAILS -> store.state.save(writtenTo("between", store.now));
+        case ROUND_THAT_FINDS_A_LOSS ->
+            fixture.provider.objects.keySet().removeIf(name -> name.startsWith("packs/"));
+        case TAKE_OVER -> store.state.requestTakeOver(store.plan);
+      }
+      store.state.save(store.plan);
+      var rows = new AtomicReference<List<Report>>();
 
-          var _ =
-              fixture.interrupt(
-                  work == Work.CHECK ? store::check : store::backUp,
-                  () -> {
-                    moveToDamagedFolder(store);
-                    rows.set(sharedRowsOf(store));
-                    if (work == Work.FIRST_ROUND_THAT_FAILS) {
-                      throw new IOException("the earlier provider has timed out");
-                    }
-                  });
+      var _ =
+          fixture.interrupt(
+              work == Work.CHECK ? store::check : store::backUp,
+              () -> {
+                moveToDamagedFolder(store);
+                rows.set(sharedRowsOf(store));
+                if (work == Work.FIRST_ROUND_THAT_FAILS) {
+                  throw new IOException("the earlier provider has timed out");
+                }
+              });
 
-          if (fixture.wasInterrupted()) {
-            assertThat(sharedRowsOf(store)).isEqualTo(rows.get());
-          }
-        });
+      if (fixture.wasInterrupted()) {
+        assertThat(sharedRowsOf(store)).isEqualTo(rows.get());
+      }
+    });
   }
 
   /** The evidence may be gone later, because the store or an intruder sets the locks again. */
@@ -148,45 +144,42 @@ class OverlappingRoundsTest {
   @CsvSource({"CHECK, true", "CHECK, false", "ROUND, true", "ROUND, false"})
   void outdated_work_still_records_that_locks_were_removed(Work work, boolean moves)
       throws Exception {
-    atEachRead(
-        fixture -> {
-          var store = fixture.store;
-          store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
-          store.backUp();
-          fixture.provider.locks.clear();
+    atEachRead(fixture -> {
+      var store = fixture.store;
+      store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
+      store.backUp();
+      fixture.provider.locks.clear();
 
-          var _ =
-              fixture.interrupt(
-                  work == Work.CHECK ? store::check : store::backUp,
-                  () -> {
-                    if (moves) {
-                      moveToDamagedFolder(store);
-                    } else {
-                      recordManifestOfAnotherGateway(store);
-                    }
-                  });
+      var _ =
+          fixture.interrupt(
+              work == Work.CHECK ? store::check : store::backUp,
+              () -> {
+                if (moves) {
+                  moveToDamagedFolder(store);
+                } else {
+                  recordManifestOfAnotherGateway(store);
+                }
+              });
 
-          if (fixture.hasAskedForLock) {
-            assertThat(store.state.isUnprotected(store.plan)).isTrue();
-          }
-        });
+      if (fixture.hasAskedForLock) {
+        assertThat(store.state.isUnprotected(store.plan)).isTrue();
+      }
+    });
   }
 
   @Test
   void a_check_of_an_earlier_folder_completes_and_records_its_extension_of_locks()
       throws Exception {
-    atEachRead(
-        fixture -> {
-          var store = fixture.store;
-          store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
-          store.backUp();
-          store.now = store.now.plus(Duration.ofDays(7));
+    atEachRead(fixture -> {
+      var store = fixture.store;
+      store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
+      store.backUp();
+      store.now = store.now.plus(Duration.ofDays(7));
 
-          var _ = fixture.interrupt(store::check, () -> moveToDamagedFolder(store));
+      var _ = fixture.interrupt(store::check, () -> moveToDamagedFolder(store));
 
-          assertThat(store.state.firstLockEnd(store.plan))
-              .isEqualTo(store.plan.lockedUntil(store.now));
-        });
+      assertThat(store.state.firstLockEnd(store.plan)).isEqualTo(store.plan.lockedUntil(store.now));
+    });
   }
 
   @Test

@@ -150,20 +150,14 @@ class PackCompactorTest {
   @Test
   void uploads_do_not_wait_for_space_while_the_index_fails() throws IOException {
     var _ = compactor.runIfDue();
-    FailingCalls.sweep(
-        calls -> {
-          // Only the choice of garbage uses snapshots and running reads.
-          var disks =
-              new NearlyFullDisks(
-                  () -> List.of(FULL),
-                  calls.of(Index.class, index),
-                  null,
-                  null,
-                  () -> true,
-                  progress);
+    FailingCalls.sweep(calls -> {
+      // Only the choice of garbage uses snapshots and running reads.
+      var disks =
+          new NearlyFullDisks(
+              () -> List.of(FULL), calls.of(Index.class, index), null, null, () -> true, progress);
 
-          assertThat(disks.isReclaiming()).isFalse();
-        });
+      assertThat(disks.isReclaiming()).isFalse();
+    });
   }
 
   private Content contentOf(String key) {

@@ -346,10 +346,9 @@ class LifecycleWorkerTest {
     assertThat(overdue()).isZero();
     assertThat(worker.status().buckets())
         .singleElement()
-        .satisfies(
-            status ->
-                assertThat(status.latestProgress().orElseThrow().stage())
-                    .isInstanceOf(Stage.Finished.class));
+        .satisfies(status ->
+            assertThat(status.latestProgress().orElseThrow().stage())
+                .isInstanceOf(Stage.Finished.class));
   }
 
   @Test
@@ -461,12 +460,11 @@ class LifecycleWorkerTest {
     now = now.plus(Duration.ofDays(4));
     var gate = new CompletableFuture<Void>();
     try (var worker = worker(index)) {
-      worker.onAction(
-          action -> {
-            if (action.bucket().name().value().equals("slow")) {
-              gate.join();
-            }
-          });
+      worker.onAction(action -> {
+        if (action.bucket().name().value().equals("slow")) {
+          gate.join();
+        }
+      });
       worker.start(() -> true);
 
       Waiting.await(() -> objects("other") == 0);

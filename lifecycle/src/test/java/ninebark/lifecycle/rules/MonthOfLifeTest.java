@@ -459,17 +459,11 @@ class MonthOfLifeTest {
     compared
         .model()
         .keys
-        .forEach(
-            (key, versions) ->
-                versions.forEach(
-                    version ->
-                        expected.add(
-                            new Listed(
-                                key,
-                                version.id,
-                                version.marker,
-                                version.created,
-                                version.storageClass))));
+        .forEach((key, versions) ->
+            versions.forEach(version ->
+                expected.add(
+                    new Listed(
+                        key, version.id, version.marker, version.created, version.storageClass))));
     assertThat(listed(compared, ""))
         .as("%s %s, replay with -Dninebark.seed=%s", compared.name(), when, seed)
         .isEqualTo(expected);
@@ -489,11 +483,10 @@ class MonthOfLifeTest {
     compared
         .model()
         .keys
-        .forEach(
-            (key, versions) ->
-                versions.stream()
-                    .filter(version -> !version.marker)
-                    .forEach(version -> compareBytes(bucket, key, version)));
+        .forEach((key, versions) ->
+            versions.stream()
+                .filter(version -> !version.marker)
+                .forEach(version -> compareBytes(bucket, key, version)));
   }
 
   private void compareBytes(Bucket bucket, String key, Version version) {
@@ -571,11 +564,10 @@ class MonthOfLifeTest {
             now)
         .lines()
         .stream()
-        .mapToLong(
-            line ->
-                line.byHorizon()
-                    .getOrDefault(LifecyclePreview.Horizon.NOW, new LifecyclePreview.Tally(0, 0))
-                    .count())
+        .mapToLong(line ->
+            line.byHorizon()
+                .getOrDefault(LifecyclePreview.Horizon.NOW, new LifecyclePreview.Tally(0, 0))
+                .count())
         .sum();
   }
 

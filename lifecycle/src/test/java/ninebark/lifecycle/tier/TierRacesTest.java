@@ -84,11 +84,10 @@ class TierRacesTest {
   void a_late_removal_leaves_a_new_tier_of_the_same_name() throws IOException {
     writer.add(withSecret("old"), KEY);
     var old = stored();
-    racing.beforeNextCommand(
-        () -> {
-          assertThat(rival.tiers().delete(old)).isTrue();
-          rival.add(withSecret("new"), KEY);
-        });
+    racing.beforeNextCommand(() -> {
+      assertThat(rival.tiers().delete(old)).isTrue();
+      rival.add(withSecret("new"), KEY);
+    });
 
     assertThat(writer.tiers().delete(old)).isFalse();
     assertThat(stored().settings().secret()).isEqualTo("new");

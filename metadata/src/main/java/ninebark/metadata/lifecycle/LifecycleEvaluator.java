@@ -90,21 +90,20 @@ public final class LifecycleEvaluator {
     ruleNames.add(id);
     var filter = rule.filter();
     rule.expiration()
-        .ifPresent(
-            expiration -> {
-              // A delete marker has neither size nor tags, so rules with such filters do not match
-              // it.
-              if (matchesMarkers(filter)) {
-                expiredMarkers.add(new RuleAction<>(id, filter, expiration));
-              }
-              if (expiration instanceof Expiration.Objects(var when)) {
-                var entry = new RuleAction<>(id, filter, when);
-                switch (when) {
-                  case When.AfterDays _ -> expirationsByDays.add(entry);
-                  case When.OnDate _ -> expirationsByDate.add(entry);
-                }
-              }
-            });
+        .ifPresent(expiration -> {
+          // A delete marker has neither size nor tags, so rules with such filters do not match
+          // it.
+          if (matchesMarkers(filter)) {
+            expiredMarkers.add(new RuleAction<>(id, filter, expiration));
+          }
+          if (expiration instanceof Expiration.Objects(var when)) {
+            var entry = new RuleAction<>(id, filter, when);
+            switch (when) {
+              case When.AfterDays _ -> expirationsByDays.add(entry);
+              case When.OnDate _ -> expirationsByDate.add(entry);
+            }
+          }
+        });
     rule.noncurrentExpiration()
         .ifPresent(each -> noncurrentExpirations.add(new RuleAction<>(id, filter, each)));
     rule.abortUploadsAfterDays().ifPresent(days -> aborts.add(new RuleAction<>(id, filter, days)));
@@ -120,10 +119,9 @@ public final class LifecycleEvaluator {
    */
   public Optional<Duration> keepsVersions(String prefix) {
     return noncurrentExpirations.stream()
-        .filter(
-            entry ->
-                entry.filter().prefix().startsWith(prefix)
-                    || prefix.startsWith(entry.filter().prefix()))
+        .filter(entry ->
+            entry.filter().prefix().startsWith(prefix)
+                || prefix.startsWith(entry.filter().prefix()))
         .map(entry -> Duration.ofDays(entry.action().days()))
         .min(Duration::compareTo);
   }
@@ -162,12 +160,11 @@ public final class LifecycleEvaluator {
         .map(entry -> entry.filter().prefix())
         .distinct()
         .sorted(Comparator.comparing(LifecycleEvaluator::utf8, Arrays::compareUnsigned))
-        .forEach(
-            prefix -> {
-              if (shortest.isEmpty() || !prefix.startsWith(shortest.getLast())) {
-                shortest.add(prefix);
-              }
-            });
+        .forEach(prefix -> {
+          if (shortest.isEmpty() || !prefix.startsWith(shortest.getLast())) {
+            shortest.add(prefix);
+          }
+        });
     return shortest;
   }
 

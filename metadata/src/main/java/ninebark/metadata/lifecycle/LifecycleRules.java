@@ -20,12 +20,11 @@ public record LifecycleRules(List<LifecycleRule> rules, SmallObjects smallObject
   public List<String> targetClasses() {
     return rules.stream()
         .filter(LifecycleRule::enabled)
-        .flatMap(
-            rule ->
-                Stream.concat(
-                    rule.transitions().stream().map(LifecycleRule.Transition::storageClass),
-                    rule.noncurrentTransitions().stream()
-                        .map(LifecycleRule.NoncurrentTransition::storageClass)))
+        .flatMap(rule ->
+            Stream.concat(
+                rule.transitions().stream().map(LifecycleRule.Transition::storageClass),
+                rule.noncurrentTransitions().stream()
+                    .map(LifecycleRule.NoncurrentTransition::storageClass)))
         .distinct()
         .toList();
   }

@@ -365,14 +365,13 @@ final class Witnesses {
         Thread.ofPlatform()
             .daemon()
             .name("index-mirror-set")
-            .unstarted(
-                () -> {
-                  try {
-                    ended.accept(tryStore(disk));
-                  } finally {
-                    writers.remove(Thread.currentThread());
-                  }
-                });
+            .unstarted(() -> {
+              try {
+                ended.accept(tryStore(disk));
+              } finally {
+                writers.remove(Thread.currentThread());
+              }
+            });
     writers.put(thread, id(disk));
     thread.start();
   }

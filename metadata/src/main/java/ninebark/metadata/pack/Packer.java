@@ -241,12 +241,9 @@ public final class Packer {
     }
     var moves =
         copied.stream()
-            .map(
-                source ->
-                    new Command.ExtentMove(
-                        source.reference,
-                        List.of(source.extent),
-                        List.of(blobs.get(source.extent))))
+            .map(source ->
+                new Command.ExtentMove(
+                    source.reference, List.of(source.extent), List.of(blobs.get(source.extent))))
             .toList();
     // After an exception the outcome is unknown: only a reply proves that the pack is unreferenced.
     var reply = index.submit(new Command.MoveStripes(copied.getFirst().partition, moves));

@@ -86,10 +86,9 @@ public record TierRecall(
       var kind =
           kinds
               .apply(version.encodingClass())
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "storage class " + version.encodingClass() + ": is not available"));
+              .orElseThrow(() ->
+                  new IOException(
+                      "storage class " + version.encodingClass() + ": is not available"));
       var owner = new StripeOwner(bucket.value(), version.key().value(), contentIds.getAsLong(), 0);
       try (var writer = stripes.write(owner, kind)) {
         for (var stripe : from) {

@@ -53,12 +53,11 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
       return Stream.concat(voters.all().stream(), wanted.stream())
           .distinct()
           .sorted()
-          .map(
-              id ->
-                  id
-                      + (!voters.all().contains(id)
-                          ? " (joins)"
-                          : wanted.contains(id) ? "" : " (leaves)"))
+          .map(id ->
+              id
+                  + (!voters.all().contains(id)
+                      ? " (joins)"
+                      : wanted.contains(id) ? "" : " (leaves)"))
           .collect(Collectors.joining(", "));
     }
 
@@ -143,14 +142,12 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
       var use = new PartitionUse(voters, 0, 0, 0, Optional.empty(), true, Optional.empty());
       rows.add(new Row(Optional.of(down), Optional.empty(), use, Optional.empty(), limits));
     }
-    rows.replaceAll(
-        row -> {
-          var silent =
-              new PartitionUse.Voters("", row.use.voters().all(), Set.of(), Set.of(), true);
-          return row.number() == down.number()
-              ? new Row(row.partition, row.from, row.use.withVoters(silent), row.hotKey, limits)
-              : row;
-        });
+    rows.replaceAll(row -> {
+      var silent = new PartitionUse.Voters("", row.use.voters().all(), Set.of(), Set.of(), true);
+      return row.number() == down.number()
+          ? new Row(row.partition, row.from, row.use.withVoters(silent), row.hotKey, limits)
+          : row;
+    });
     return List.copyOf(rows);
   }
 

@@ -62,10 +62,8 @@ public record IndexGroup(UUID id, List<IndexPeer> peers) {
     return peers.stream()
         .filter(peer -> peer.id().equals(id))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "unknown replica " + id + ", expected one of " + peers));
+        .orElseThrow(() ->
+            new IllegalArgumentException("unknown replica " + id + ", expected one of " + peers));
   }
 
   /**

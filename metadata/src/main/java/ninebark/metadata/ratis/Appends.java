@@ -82,14 +82,13 @@ final class Appends {
       AppendEntriesRequestProto request, TermIndex last) throws IOException {
     requireFsynced(replica, last.getIndex());
     return pass(request.toBuilder().clearEntries().setPreviousLog(last.toProto()).build())
-        .thenApply(
-            reply -> {
-              var toEntries = reply.toBuilder().setIsHearbeat(false);
-              if (reply.getResult() == AppendResult.SUCCESS) {
-                toEntries.setMatchIndex(last.getIndex()).setNextIndex(last.getIndex() + 1);
-              }
-              return toEntries.build();
-            });
+        .thenApply(reply -> {
+          var toEntries = reply.toBuilder().setIsHearbeat(false);
+          if (reply.getResult() == AppendResult.SUCCESS) {
+            toEntries.setMatchIndex(last.getIndex()).setNextIndex(last.getIndex() + 1);
+          }
+          return toEntries.build();
+        });
   }
 
   /** Fails while a former leader is still writing its own entries. */

@@ -104,19 +104,18 @@ public final class CorrectedReplica {
 
   /** Decides on a request that the guard has admitted. */
   public RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
-    return inTurn(
-        () -> {
-          // Until then, Ratis takes the previous snapshot for the end of its log.
-          IncomingSnapshots.requireInstalled(replica);
-          var reply = votes.request(request);
-          if (!request.getPreVote()
-              && TermIndex.valueOf(request.getCandidateLastEntry())
-                      .compareTo(TermIndex.valueOf(reply.getLastEntry()))
-                  < 0) {
-            outdatedCandidateTerm = request.getCandidateTerm();
-          }
-          return reply;
-        });
+    return inTurn(() -> {
+      // Until then, Ratis takes the previous snapshot for the end of its log.
+      IncomingSnapshots.requireInstalled(replica);
+      var reply = votes.request(request);
+      if (!request.getPreVote()
+          && TermIndex.valueOf(request.getCandidateLastEntry())
+                  .compareTo(TermIndex.valueOf(reply.getLastEntry()))
+              < 0) {
+        outdatedCandidateTerm = request.getCandidateTerm();
+      }
+      return reply;
+    });
   }
 
   CompletableFuture<AppendEntriesReplyProto> appendEntries(AppendEntriesRequestProto request)
@@ -124,12 +123,11 @@ public final class CorrectedReplica {
     guard.admit(request);
     hardState.saveTerm(request.getLeaderTerm());
     if (request.getEntriesCount() == 0) {
-      return inTurn(
-          () -> {
-            var reply = appends.heartbeat(request, writing.availablePermits() == 0);
-            heartbeats = CompletableFuture.allOf(heartbeats, reply).exceptionally(_ -> null);
-            return reply;
-          });
+      return inTurn(() -> {
+        var reply = appends.heartbeat(request, writing.availablePermits() == 0);
+        heartbeats = CompletableFuture.allOf(heartbeats, reply).exceptionally(_ -> null);
+        return reply;
+      });
     }
     requireRoom();
     acquire(writing);
@@ -152,11 +150,10 @@ public final class CorrectedReplica {
     requireRoom();
     acquire(writing);
     try {
-      return inTurn(
-          () -> {
-            heartbeats.join();
-            return snapshots.receive(replica, request);
-          });
+      return inTurn(() -> {
+        heartbeats.join();
+        return snapshots.receive(replica, request);
+      });
     } finally {
       writing.release();
     }
@@ -166,33 +163,31 @@ public final class CorrectedReplica {
    * Unlike {@link #startElection}, this also works if the leader could send no entry of its term.
    */
   boolean standAgainst(long term) throws IOException {
-    return inTurn(
-        () -> {
-          IncomingSnapshots.requireInstalled(replica);
-          synchronized (replica) {
-            var info = replica.getInfo();
-            boolean stands =
-                info.isAlive()
-                    && info.isFollower()
-                    && info.getCurrentTerm() == term
-                    && timeouts.mayStand();
-            if (stands) {
-              RatisInternals.stand(replica);
-            }
-            return stands;
-          }
-        });
+    return inTurn(() -> {
+      IncomingSnapshots.requireInstalled(replica);
+      synchronized (replica) {
+        var info = replica.getInfo();
+        boolean stands =
+            info.isAlive()
+                && info.isFollower()
+                && info.getCurrentTerm() == term
+                && timeouts.mayStand();
+        if (stands) {
+          RatisInternals.stand(replica);
+        }
+        return stands;
+      }
+    });
   }
 
   StartLeaderElectionReplyProto startElection(StartLeaderElectionRequestProto request)
       throws IOException {
-    return inTurn(
-        () -> {
-          if (!timeouts.mayStand()) {
-            throw refusal(replica, "may not stand for election now");
-          }
-          return replica.getRaftServer().startLeaderElection(request);
-        });
+    return inTurn(() -> {
+      if (!timeouts.mayStand()) {
+        throw refusal(replica, "may not stand for election now");
+      }
+      return replica.getRaftServer().startLeaderElection(request);
+    });
   }
 
   boolean hasOutdatedCandidate(long term) {

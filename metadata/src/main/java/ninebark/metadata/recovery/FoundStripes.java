@@ -97,10 +97,9 @@ record FoundStripes(Scratch scratch) {
   boolean canBeRead(Extent extent) throws IOException {
     return scratch
         .get(LISTED, key(extent))
-        .filter(
-            listed ->
-                listed.holders().stream().mapToInt(Holder::shard).distinct().count()
-                    >= extent.storedDataShardCount())
+        .filter(listed ->
+            listed.holders().stream().mapToInt(Holder::shard).distinct().count()
+                >= extent.storedDataShardCount())
         .isPresent();
   }
 

@@ -330,17 +330,15 @@ public record IndexRecovery(
       replayIdentityChanges(index);
       RecoveredHold.place(index, restored.oldest(), now);
       var replay = CommandReplay.begin(index, map, stripes, clock::set, now);
-      found.forEachByOwner(
-          page -> {
-            var contents =
-                ContentAssembler.find(unknown(index, page, restored, relocation), _ -> true);
-            contents.incomplete().forEach(replay::addIncomplete);
-            for (var content : contents.complete()) {
-              boolean isLate = rule.isAfterCorrection(content, restored.takenAt(content));
-              scratch.put(QUEUE, turnOf(content, isLate), content);
-            }
-            scratch.commit();
-          });
+      found.forEachByOwner(page -> {
+        var contents = ContentAssembler.find(unknown(index, page, restored, relocation), _ -> true);
+        contents.incomplete().forEach(replay::addIncomplete);
+        for (var content : contents.complete()) {
+          boolean isLate = rule.isAfterCorrection(content, restored.takenAt(content));
+          scratch.put(QUEUE, turnOf(content, isLate), content);
+        }
+        scratch.commit();
+      });
       endOpenRenames(index);
       Supplier<String> state =
           () -> "writes replayed since the snapshot: " + replay.totals().restored().objects();

@@ -90,12 +90,11 @@ public final class LostWrites {
     if (isRoot) {
       var now = identities(index::query);
       identities(this::query)
-          .forEach(
-              (name, document) -> {
-                if (!document.equals(now.getOrDefault(name, Optional.empty()))) {
-                  receiver.settings("identity " + name);
-                }
-              });
+          .forEach((name, document) -> {
+            if (!document.equals(now.getOrDefault(name, Optional.empty()))) {
+              receiver.settings("identity " + name);
+            }
+          });
     }
   }
 

@@ -166,10 +166,9 @@ final class ShardInventory {
         }
         if (++count % STRIPES_PER_COMMIT == 0) {
           saveListing(Optional.of(stripe.end()), false);
-          progress.sometimes(
-              () ->
-                  "listed %d shards so far, in %d placement groups; the disks hold %s"
-                      .formatted(shardCount(), schemes.size(), Amounts.bytes(totalBytes)));
+          progress.sometimes(() ->
+              "listed %d shards so far, in %d placement groups; the disks hold %s"
+                  .formatted(shardCount(), schemes.size(), Amounts.bytes(totalBytes)));
         }
       }
     }
@@ -224,10 +223,8 @@ final class ShardInventory {
       }
       readHeaders(
           page.stream()
-              .filter(
-                  listed ->
-                      !known.contains(listed.stripe())
-                          || !listed.stripe().created().isBefore(recent))
+              .filter(listed ->
+                  !known.contains(listed.stripe()) || !listed.stripe().created().isBefore(recent))
               .toList());
     }
   }
@@ -249,10 +246,9 @@ final class ShardInventory {
     commit();
     headerCount += unread.size();
     if (!page.isEmpty()) {
-      progress.sometimes(
-          () ->
-              "read the headers of %d stripes so far, back to %s"
-                  .formatted(headerCount, page.getLast().stripe().created()));
+      progress.sometimes(() ->
+          "read the headers of %d stripes so far, back to %s"
+              .formatted(headerCount, page.getLast().stripe().created()));
     }
   }
 
@@ -396,20 +392,18 @@ final class ShardInventory {
     shardCounts.entrySet().stream()
         .sorted(Map.Entry.comparingByValue())
         .map(Map.Entry::getKey)
-        .forEachOrdered(
-            position ->
-                places
-                    .computeIfAbsent(position.group, _ -> new HashMap<>())
-                    .put(position.holder.shard(), position.holder.disk()));
+        .forEachOrdered(position ->
+            places
+                .computeIfAbsent(position.group, _ -> new HashMap<>())
+                .put(position.holder.shard(), position.holder.disk()));
     var groups = new ArrayList<PlacementGroup>();
-    schemes.forEach(
-        (id, scheme) -> {
-          var groupDisks = new ArrayList<DiskId>();
-          for (int shard = 0; shard < scheme.n(); shard++) {
-            groupDisks.add(places.get(id).getOrDefault(shard, new DiskId(new UUID(0, shard))));
-          }
-          groups.add(new PlacementGroup(id, scheme, groupDisks));
-        });
+    schemes.forEach((id, scheme) -> {
+      var groupDisks = new ArrayList<DiskId>();
+      for (int shard = 0; shard < scheme.n(); shard++) {
+        groupDisks.add(places.get(id).getOrDefault(shard, new DiskId(new UUID(0, shard))));
+      }
+      groups.add(new PlacementGroup(id, scheme, groupDisks));
+    });
     return new ClusterMap(cluster, 0, locations, groups);
   }
 }

@@ -98,12 +98,11 @@ final class BlobFiles {
     if (current != version) {
       oldestFirst =
           Texts.matches(DESCRIPTION, db.getProperty(contents, "rocksdb.sstables"))
-              .map(
-                  file ->
-                      new BlobFile(
-                          Long.parseLong(file.group(1)),
-                          Long.parseLong(file.group(2)),
-                          Long.parseLong(file.group(3))))
+              .map(file ->
+                  new BlobFile(
+                      Long.parseLong(file.group(1)),
+                      Long.parseLong(file.group(2)),
+                      Long.parseLong(file.group(3))))
               .toList();
       var tables = db.getMapProperty(contents, "rocksdb.aggregated-table-properties");
       deletionsInTables = Long.parseLong(tables.get("num_deletions"));

@@ -66,16 +66,15 @@ final class DeferredChanges implements Rows {
     // RocksDB would pin a virtual thread to its carrier.
     Thread.ofPlatform()
         .name("index-copy")
-        .start(
-            () -> {
-              try {
-                task.run();
-                store(writer);
-                ended.complete(null);
-              } catch (IOException | RuntimeException | Error failure) {
-                ended.completeExceptionally(failure);
-              }
-            });
+        .start(() -> {
+          try {
+            task.run();
+            store(writer);
+            ended.complete(null);
+          } catch (IOException | RuntimeException | Error failure) {
+            ended.completeExceptionally(failure);
+          }
+        });
     return ended;
   }
 
@@ -102,11 +101,10 @@ final class DeferredChanges implements Rows {
     if (waiting.isEmpty() || rowCount >= MAX_ROWS || bytes >= MAX_BYTES) {
       return false;
     }
-    changes.forEach(
-        (_, key, value) -> {
-          rowCount++;
-          bytes += key.length + value.map(each -> each.length).orElse(0);
-        });
+    changes.forEach((_, key, value) -> {
+      rowCount++;
+      bytes += key.length + value.map(each -> each.length).orElse(0);
+    });
     waiting = Optional.of(waiting.get().plus(changes));
     return true;
   }

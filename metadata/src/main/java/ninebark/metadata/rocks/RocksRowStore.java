@@ -370,15 +370,14 @@ public final class RocksRowStore implements AutoCloseable {
   private void store(Draft changes, AppliedPosition position) throws IOException {
     long sequence = db.getLatestSequenceNumber() + 1;
     try (var batch = new WriteBatch()) {
-      changes.forEach(
-          (family, key, value) -> {
-            if (value.isPresent()) {
-              emptyRanges.get(family).beforeWrite(key, sequence);
-              batch.put(families.get(family), key, value.get());
-            } else {
-              batch.delete(families.get(family), key);
-            }
-          });
+      changes.forEach((family, key, value) -> {
+        if (value.isPresent()) {
+          emptyRanges.get(family).beforeWrite(key, sequence);
+          batch.put(families.get(family), key, value.get());
+        } else {
+          batch.delete(families.get(family), key);
+        }
+      });
       db.write(withoutLog, batch);
     } catch (RocksDBException e) {
       throw new IOException("cannot write the rows of the index: " + Failures.describe(e), e);

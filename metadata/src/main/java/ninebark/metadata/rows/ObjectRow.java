@@ -433,12 +433,11 @@ public record ObjectRow(Summary summary, Place place, Attributes attributes) {
   /** Returns the object with a new mark, and with the marks of those other targets that remain. */
   public ObjectRow withMark(ReplicationMark mark, Predicate<String> remains) {
     var changed = new ArrayList<>(headers());
-    changed.removeIf(
-        header ->
-            ReplicationMark.of(header)
-                .map(ReplicationMark::target)
-                .filter(target -> target.equals(mark.target()) || !remains.test(target))
-                .isPresent());
+    changed.removeIf(header ->
+        ReplicationMark.of(header)
+            .map(ReplicationMark::target)
+            .filter(target -> target.equals(mark.target()) || !remains.test(target))
+            .isPresent());
     changed.add(mark.header());
     return withHeaders(changed);
   }

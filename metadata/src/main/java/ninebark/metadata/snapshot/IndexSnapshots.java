@@ -550,10 +550,8 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       }
       copy.keys.add(manifest.value());
       long largest = Math.max(largestBytes, snapshot.tableBytes());
-      countBefore.ifPresent(
-          changes ->
-              lastStored.put(
-                  partition, new Stored(changes, takenAt, changedAt, copy.keys, largest)));
+      countBefore.ifPresent(changes ->
+          lastStored.put(partition, new Stored(changes, takenAt, changedAt, copy.keys, largest)));
       return snapshot;
     } catch (DiskFullException full) {
       unfinishedFiles.remove(partition);
@@ -623,11 +621,10 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
     return index
         .query(new Query.ReadObject(bucket, key))
         .hit()
-        .flatMap(
-            object ->
-                object.content() instanceof Content.Striped(var extents)
-                    ? Optional.of(extents)
-                    : Optional.empty());
+        .flatMap(object ->
+            object.content() instanceof Content.Striped(var extents)
+                ? Optional.of(extents)
+                : Optional.empty());
   }
 
   private static List<Path> files(Path folder) throws IOException {

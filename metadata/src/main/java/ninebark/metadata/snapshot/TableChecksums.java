@@ -38,10 +38,8 @@ final class TableChecksums {
    */
   TableChecksums(LongConsumer onRead, List<Snapshot.StoredFile> stored) {
     this.onRead = onRead;
-    stored.forEach(
-        file ->
-            previous.put(
-                new Identity(file.name(), file.bytes(), file.fingerprint()), file.crc64()));
+    stored.forEach(file ->
+        previous.put(new Identity(file.name(), file.bytes(), file.fingerprint()), file.crc64()));
   }
 
   /**

@@ -141,17 +141,16 @@ final class Batch {
     state.save(draft);
     counters.forEach((bucket, use) -> use.save(bucket, draft));
     LeftoverTotals.update(draft, clock(), ledgerStep);
-    accounts.forEach(
-        (account, stored) -> {
-          // One of several partitions only has the changes since it exists.
-          if (lastPartition() == 0 && (stored.use().objects() < 0 || stored.use().bytes() < 0)) {
-            throw new IllegalStateException(
-                "counters of account %s: must not be negative, found %s"
-                    .formatted(account, stored.use()));
-          }
-          var key = RowKeys.accountUse(account);
-          draft.put(Family.COUNTERS, key, RecordRow.ACCOUNT_USE.encode(key, stored));
-        });
+    accounts.forEach((account, stored) -> {
+      // One of several partitions only has the changes since it exists.
+      if (lastPartition() == 0 && (stored.use().objects() < 0 || stored.use().bytes() < 0)) {
+        throw new IllegalStateException(
+            "counters of account %s: must not be negative, found %s"
+                .formatted(account, stored.use()));
+      }
+      var key = RowKeys.accountUse(account);
+      draft.put(Family.COUNTERS, key, RecordRow.ACCOUNT_USE.encode(key, stored));
+    });
   }
 
   /** Notes the command of the keyspace that is applied next, for the change feed. */

@@ -66,12 +66,11 @@ final class BucketJournal {
             .after()
             .filter(after -> after.count() <= count && after.count() > count - SLOT_COUNT)
             .filter(after -> after.equals(position(rows, subject, after.count())))
-            .map(
-                after ->
-                    LongStream.rangeClosed(after.count() + 1, count)
-                        .mapToObj(number -> new BucketId(slot(rows, subject, number)[0]))
-                        .distinct()
-                        .toList());
+            .map(after ->
+                LongStream.rangeClosed(after.count() + 1, count)
+                    .mapToObj(number -> new BucketId(slot(rows, subject, number)[0]))
+                    .distinct()
+                    .toList());
     return new ChangedBuckets(Optional.of(position(rows, subject, count)), buckets);
   }
 

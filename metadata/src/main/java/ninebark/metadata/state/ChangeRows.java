@@ -90,12 +90,8 @@ final class ChangeRows {
     if (bucket.hasConsumers()) {
       createdBy(batch.command(), batch.requester())
           .map(kind -> batch.isTransfer() ? Change.Kind.COPY : kind)
-          .ifPresent(
-              kind ->
-                  add(
-                      batch,
-                      bucket,
-                      of(kind, key, row, Change.Detail.Described.of(row.headers()))));
+          .ifPresent(kind ->
+              add(batch, bucket, of(kind, key, row, Change.Detail.Described.of(row.headers()))));
     }
   }
 
@@ -104,24 +100,21 @@ final class ChangeRows {
       Batch batch, Bucket bucket, ObjectKey key, VersionId version, boolean isMarkerAdded) {
     if (bucket.hasConsumers()) {
       removedBy(batch.command(), isMarkerAdded)
-          .ifPresent(
-              kind ->
-                  add(
-                      batch,
-                      bucket,
-                      new Change(
-                          0,
-                          kind,
-                          key,
-                          version,
-                          Optional.empty(),
-                          0,
-                          Instant.EPOCH,
-                          Optional.empty(),
-                          Optional.<Change.Detail>of(
-                                  new Change.Detail.Retained(Optional.empty(), true))
-                              .filter(
-                                  _ -> kind == Change.Kind.DELETE && Tombstones.isBypass(batch)))));
+          .ifPresent(kind ->
+              add(
+                  batch,
+                  bucket,
+                  new Change(
+                      0,
+                      kind,
+                      key,
+                      version,
+                      Optional.empty(),
+                      0,
+                      Instant.EPOCH,
+                      Optional.empty(),
+                      Optional.<Change.Detail>of(new Change.Detail.Retained(Optional.empty(), true))
+                          .filter(_ -> kind == Change.Kind.DELETE && Tombstones.isBypass(batch)))));
     }
   }
 
@@ -157,35 +150,33 @@ final class ChangeRows {
 
   private static Optional<Change.Kind> createdBy(
       Optional<Command.Keyspace<?>> command, Optional<Requester> requester) {
-    return command.map(
-        each ->
-            switch (each) {
-              case Command.CopyObject _, Command.RenameObject _ -> Change.Kind.COPY;
-              case Command.CompleteUpload _ -> Change.Kind.COMPLETE_UPLOAD;
-              case Command.PutObject _,
-                  Command.DeleteObject _,
-                  Command.ImportDeleteMarker _,
-                  Command.BeginTransfer _,
-                  Command.EndTransfer _,
-                  Command.VersionChange _,
-                  Command.CreateUpload _,
-                  Command.PutPart _,
-                  Command.AbortUpload _,
-                  Command.Expire _,
-                  Command.RestoreObject _,
-                  Command.RecordAccess _,
-                  Command.Transition _ ->
-                  requester.map(Requester::creates).orElse(Change.Kind.PUT);
-            });
+    return command.map(each ->
+        switch (each) {
+          case Command.CopyObject _, Command.RenameObject _ -> Change.Kind.COPY;
+          case Command.CompleteUpload _ -> Change.Kind.COMPLETE_UPLOAD;
+          case Command.PutObject _,
+              Command.DeleteObject _,
+              Command.ImportDeleteMarker _,
+              Command.BeginTransfer _,
+              Command.EndTransfer _,
+              Command.VersionChange _,
+              Command.CreateUpload _,
+              Command.PutPart _,
+              Command.AbortUpload _,
+              Command.Expire _,
+              Command.RestoreObject _,
+              Command.RecordAccess _,
+              Command.Transition _ ->
+              requester.map(Requester::creates).orElse(Change.Kind.PUT);
+        });
   }
 
   private static Optional<Change.Kind> removedBy(
       Optional<Command.Keyspace<?>> command, boolean isMarkerAdded) {
-    return command.map(
-        each ->
-            each instanceof Command.Expire
-                ? isMarkerAdded ? Change.Kind.EXPIRE_BY_DELETE_MARKER : Change.Kind.EXPIRE
-                : isMarkerAdded ? Change.Kind.ADD_DELETE_MARKER : Change.Kind.DELETE);
+    return command.map(each ->
+        each instanceof Command.Expire
+            ? isMarkerAdded ? Change.Kind.EXPIRE_BY_DELETE_MARKER : Change.Kind.EXPIRE
+            : isMarkerAdded ? Change.Kind.ADD_DELETE_MARKER : Change.Kind.DELETE);
   }
 
   /** Kind of a change, with the fields that only this kind has. */
@@ -301,10 +292,9 @@ final class ChangeRows {
     return change.detail().orElseThrow() instanceof Change.Detail.Restored(_, var ready, var end)
         && new KeyVersions(rows, bucket, change.key())
             .find(new VersionSelector.Exactly(change.version()))
-            .filter(
-                found ->
-                    found instanceof StoredVersion.ObjectVersion(var row, _)
-                        && row.restore().equals(Optional.of(new Restore(ready, end))))
+            .filter(found ->
+                found instanceof StoredVersion.ObjectVersion(var row, _)
+                    && row.restore().equals(Optional.of(new Restore(ready, end))))
             .isPresent();
   }
 
@@ -380,11 +370,9 @@ final class ChangeRows {
     long last = Bounds.read(rows, RowKeys.feed(bucket.id())).last();
     var positions = new HashMap<>(known);
     positions.keySet().removeIf(name -> ChangeFeed.isReplication(name) == areReplicating);
-    names.forEach(
-        name ->
-            positions.put(
-                name,
-                complete.contains(name) ? ChangeFeed.NOTHING : known.getOrDefault(name, last)));
+    names.forEach(name ->
+        positions.put(
+            name, complete.contains(name) ? ChangeFeed.NOTHING : known.getOrDefault(name, last)));
     write(
         rows,
         new ConsumersRow(bucket, notifications, before.flatMap(ConsumersRow::watched), positions));
@@ -405,11 +393,9 @@ final class ChangeRows {
     var positions = new HashMap<String, Long>();
     first
         .positions()
-        .forEach(
-            (name, position) ->
-                positions.put(
-                    name,
-                    position == ChangeFeed.NOTHING ? position : known.getOrDefault(name, last)));
+        .forEach((name, position) ->
+            positions.put(
+                name, position == ChangeFeed.NOTHING ? position : known.getOrDefault(name, last)));
     write(
         rows, new ConsumersRow(first.bucket(), first.notifications(), first.watched(), positions));
   }
@@ -476,14 +462,13 @@ final class ChangeRows {
     var boundsKey = RowKeys.feed(bucket);
     var bounds = Bounds.read(rows, boundsKey);
     var positions = new HashMap<>(found.get().positions());
-    received.forEach(
-        (name, position) ->
-            positions.computeIfPresent(
-                name,
-                (_, known) ->
-                    known == ChangeFeed.NOTHING && !hasExisting
-                        ? known
-                        : Math.max(known, Math.min(position, bounds.last()))));
+    received.forEach((name, position) ->
+        positions.computeIfPresent(
+            name,
+            (_, known) ->
+                known == ChangeFeed.NOTHING && !hasExisting
+                    ? known
+                    : Math.max(known, Math.min(position, bounds.last()))));
     boolean isDeleted = batch.bucket(bucket).isEmpty();
     var oldest = batch.time().earliest().minus(ChangeFeed.WATCHED_FOR);
     var watched = found.get().watched().filter(time -> !isDeleted && time.isAfter(oldest));
@@ -628,19 +613,18 @@ final class ChangeRows {
   private static Optional<ChangeFeed> feed(Rows rows, PartitionBounds partition, BucketId bucket) {
     var bounds = Bounds.read(rows, RowKeys.feed(bucket));
     return consumers(rows, bucket)
-        .map(
-            row ->
-                new ChangeFeed(
-                    partition,
-                    row.bucket(),
-                    bounds.last(),
-                    bounds.removed(),
-                    row.notifications(),
-                    row.watched(),
-                    row.positions(),
-                    bounds.deleted() < bounds.removed()
-                        ? Optional.of(Instant.EPOCH)
-                        : due(rows, bucket)));
+        .map(row ->
+            new ChangeFeed(
+                partition,
+                row.bucket(),
+                bounds.last(),
+                bounds.removed(),
+                row.notifications(),
+                row.watched(),
+                row.positions(),
+                bounds.deleted() < bounds.removed()
+                    ? Optional.of(Instant.EPOCH)
+                    : due(rows, bucket)));
   }
 
   private static Optional<Instant> due(Rows rows, BucketId bucket) {

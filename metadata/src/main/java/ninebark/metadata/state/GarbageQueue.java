@@ -103,9 +103,8 @@ final class GarbageQueue {
   static List<PackUse> packs(Rows rows, List<StripeId> ids) {
     return ids.stream()
         .map(RowKeys::pack)
-        .flatMap(
-            key ->
-                rows.get(Family.COUNTERS, key).map(row -> RecordRow.PACK.decode(key, row)).stream())
+        .flatMap(key ->
+            rows.get(Family.COUNTERS, key).map(row -> RecordRow.PACK.decode(key, row)).stream())
         .map(blob -> packUse(rows, blob))
         .toList();
   }
@@ -458,9 +457,8 @@ final class GarbageQueue {
         return Arrays.stream(values())
             .filter(owner -> owner.number == number)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    DamagedRowException.malformed("row of parts: has the unknown owner " + number));
+            .orElseThrow(() ->
+                DamagedRowException.malformed("row of parts: has the unknown owner " + number));
       }
     }
 

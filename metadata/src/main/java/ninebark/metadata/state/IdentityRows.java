@@ -26,20 +26,17 @@ public final class IdentityRows {
     long next = epoch + 1;
     change
         .documents()
-        .forEach(
-            (name, document) -> {
-              var key = RowKeys.identity(name);
-              rows.get(Family.BUCKETS, key)
-                  .ifPresent(
-                      row -> {
-                        long last = IdentityRow.decode(key, row).epoch();
-                        rows.delete(Family.BUCKETS, RowKeys.identityChange(last, name));
-                      });
-              rows.put(
-                  Family.BUCKETS, key, IdentityRow.encode(key, new IdentityRow(next, document)));
-              var byEpoch = RowKeys.identityChange(next, name);
-              rows.put(Family.BUCKETS, byEpoch, NumbersRow.encode(byEpoch));
-            });
+        .forEach((name, document) -> {
+          var key = RowKeys.identity(name);
+          rows.get(Family.BUCKETS, key)
+              .ifPresent(row -> {
+                long last = IdentityRow.decode(key, row).epoch();
+                rows.delete(Family.BUCKETS, RowKeys.identityChange(last, name));
+              });
+          rows.put(Family.BUCKETS, key, IdentityRow.encode(key, new IdentityRow(next, document)));
+          var byEpoch = RowKeys.identityChange(next, name);
+          rows.put(Family.BUCKETS, byEpoch, NumbersRow.encode(byEpoch));
+        });
     rows.put(
         Family.BUCKETS, RowKeys.IDENTITY_EPOCH, NumbersRow.encode(RowKeys.IDENTITY_EPOCH, next));
     return new Reply.ChangeIdentities.Changed(next);

@@ -65,10 +65,9 @@ public final class IndexStateMachine {
     hasBudget = () -> RootState.featureLevelOf(before) >= WorkBudget.LEVEL;
     rangeChange =
         IntStream.range(0, entry.commands().size())
-            .filter(
-                at ->
-                    entry.commands().get(at).has(Command.Trait.CHANGES_RANGE)
-                        && hasBudget.getAsBoolean())
+            .filter(at ->
+                entry.commands().get(at).has(Command.Trait.CHANGES_RANGE)
+                    && hasBudget.getAsBoolean())
             .findFirst();
     envelope = entry.envelope();
     repliesKey = RowKeys.replies(envelope.submitter(), envelope.sequence());

@@ -238,14 +238,11 @@ final class KeyVersions {
 
   private Optional<StoredVersion> findById(VersionId id) {
     return rows.number(Family.VERSION_IDS, RowKeys.versionId(key, id))
-        .map(
-            number ->
-                findInVersions(number)
-                    .orElseThrow(
-                        () ->
-                            new IllegalStateException(
-                                "version %s: no row for its number %d"
-                                    .formatted(id.text(), number))));
+        .map(number ->
+            findInVersions(number)
+                .orElseThrow(() ->
+                    new IllegalStateException(
+                        "version %s: no row for its number %d".formatted(id.text(), number))));
   }
 
   private static StoredVersion decode(Row row) {

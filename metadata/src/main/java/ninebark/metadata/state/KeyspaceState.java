@@ -96,11 +96,10 @@ final class KeyspaceState {
     batch.begin(command, requester);
     return batch
         .bucket(command.bucket())
-        .map(
-            bucket ->
-                isLimited(command) && hasQuota(bucket)
-                    ? evaluateWithinQuota(bucket, command)
-                    : evaluate(bucket, command, renamed))
+        .map(bucket ->
+            isLimited(command) && hasQuota(bucket)
+                ? evaluateWithinQuota(bucket, command)
+                : evaluate(bucket, command, renamed))
         .orElseGet(() -> noSuchBucket(command));
   }
 
@@ -200,14 +199,13 @@ final class KeyspaceState {
     var ofAccount = new Quota.Holder.OfAccount(bucket.owner());
     return QuotaShares.refusal(
             rows, ofBucket, bucket.quota(), batch.use(ofBucket), attempt.use(ofBucket))
-        .or(
-            () ->
-                QuotaShares.refusal(
-                    rows,
-                    ofAccount,
-                    batch.account(bucket.owner()).quota(),
-                    batch.use(ofAccount),
-                    attempt.use(ofAccount)));
+        .or(() ->
+            QuotaShares.refusal(
+                rows,
+                ofAccount,
+                batch.account(bucket.owner()).quota(),
+                batch.use(ofAccount),
+                attempt.use(ofAccount)));
   }
 
   private static Reply noSuchBucket(Command.Keyspace<?> command) {
@@ -267,15 +265,14 @@ final class KeyspaceState {
   static boolean isTooLate(Batch batch, List<Extent> extents) {
     return !batch.isTransfer()
         && extents.stream()
-            .anyMatch(
-                extent ->
-                    switch (extent.location()) {
-                      case Extent.OwnStripe _, Extent.InPack _ ->
-                          RedatedStripes.createdMillis(batch.rows(), extent.stripe())
-                                  < batch.gcWatermark()
-                              || batch.isClosed(extent.group());
-                      case Extent.Remote _ -> false;
-                    });
+            .anyMatch(extent ->
+                switch (extent.location()) {
+                  case Extent.OwnStripe _, Extent.InPack _ ->
+                      RedatedStripes.createdMillis(batch.rows(), extent.stripe())
+                              < batch.gcWatermark()
+                          || batch.isClosed(extent.group());
+                  case Extent.Remote _ -> false;
+                });
   }
 
   private Reply putObject(Bucket bucket, Command.PutObject put) {
@@ -469,9 +466,8 @@ final class KeyspaceState {
             .flatMap(KeyspaceState::object)
             .map(StoredVersion.ObjectVersion::row)
             .filter(row -> row.etag().equals(requested.expectedEtag()))
-            .filter(
-                row ->
-                    row.storageClass().equals(requested.storageClass().orElse(row.storageClass())));
+            .filter(row ->
+                row.storageClass().equals(requested.storageClass().orElse(row.storageClass())));
     if (source.isEmpty()) {
       return new Reply.CopyObject.SourceChanged();
     }
@@ -576,13 +572,11 @@ final class KeyspaceState {
         .find(access.version())
         .flatMap(KeyspaceState::object)
         .filter(existing -> existing.row().storageClass().equals(AccessTier.STORAGE_CLASS))
-        .ifPresent(
-            existing -> {
-              var history =
-                  accessHistory(existing.row()).withAccess(batch.now(), access.halfLife());
-              stack.rewrite(existing, existing.row().withAccessHistory(Optional.of(history)));
-              batch.markTiered(bucket.id(), existing.row().storageClass());
-            });
+        .ifPresent(existing -> {
+          var history = accessHistory(existing.row()).withAccess(batch.now(), access.halfLife());
+          stack.rewrite(existing, existing.row().withAccessHistory(Optional.of(history)));
+          batch.markTiered(bucket.id(), existing.row().storageClass());
+        });
   }
 
   /**
@@ -713,12 +707,9 @@ final class KeyspaceState {
       VersionStack stack, StoredVersion.ObjectVersion existing, Command.SetGrants set) {
     return PreconditionCheck.refusal(set.precondition(), Optional.of(existing.row()))
         .map(KeyspaceState::refusedChange)
-        .orElseGet(
-            () ->
-                rewrite(
-                    stack,
-                    existing,
-                    modified(set.bucket(), existing.row()).withGrants(set.grants())));
+        .orElseGet(() ->
+            rewrite(
+                stack, existing, modified(set.bucket(), existing.row()).withGrants(set.grants())));
   }
 
   private Reply.ChangeVersion setRetention(

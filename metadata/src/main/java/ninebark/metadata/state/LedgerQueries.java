@@ -89,13 +89,12 @@ record LedgerQueries(Rows rows) {
     var bounds = PartitionState.boundsOf(rows);
     return page(list.limit(), from, LedgerRows.queuedVersions(list.beforeMillis())).stream()
         .map(LedgerRows::queuedVersionOf)
-        .map(
-            entry ->
-                new Ledger.DueVersion(
-                    entry,
-                    bounds.contains(new KeyPosition(entry.bucket(), entry.name().key()))
-                        ? candidate(entry)
-                        : Optional.empty()))
+        .map(entry ->
+            new Ledger.DueVersion(
+                entry,
+                bounds.contains(new KeyPosition(entry.bucket(), entry.name().key()))
+                    ? candidate(entry)
+                    : Optional.empty()))
         .toList();
   }
 
@@ -112,14 +111,13 @@ record LedgerQueries(Rows rows) {
     return versions
         .find(name.id())
         .flatMap(KeyspaceState::object)
-        .map(
-            version ->
-                new LifecycleCandidate(
-                    name.key(),
-                    name.id(),
-                    Instant.ofEpochMilli(version.modifiedMillis()),
-                    status(versions, version),
-                    LifecycleCandidateWalk.kind(version)));
+        .map(version ->
+            new LifecycleCandidate(
+                name.key(),
+                name.id(),
+                Instant.ofEpochMilli(version.modifiedMillis()),
+                status(versions, version),
+                LifecycleCandidateWalk.kind(version)));
   }
 
   private static LifecycleCandidate.Status status(

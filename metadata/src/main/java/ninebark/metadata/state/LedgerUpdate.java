@@ -132,22 +132,20 @@ final class LedgerUpdate {
   private void followChanges() {
     for (var family : List.of(Family.OBJECTS, Family.VERSIONS)) {
       rows.changes(family)
-          .forEach(
-              (key, after) -> {
-                rows.before(family, key)
-                    .flatMap(value -> version(family, key, value))
-                    .ifPresent(version -> followVersion(family, key, version, -1, versionsBefore));
-                after
-                    .flatMap(value -> version(family, key, value))
-                    .ifPresent(version -> followVersion(family, key, version, 1, versionsAfter));
-              });
+          .forEach((key, after) -> {
+            rows.before(family, key)
+                .flatMap(value -> version(family, key, value))
+                .ifPresent(version -> followVersion(family, key, version, -1, versionsBefore));
+            after
+                .flatMap(value -> version(family, key, value))
+                .ifPresent(version -> followVersion(family, key, version, 1, versionsAfter));
+          });
     }
     for (var family : List.of(Family.CONTENTS, Family.PARTS, Family.ANNOTATIONS)) {
       rows.changes(family)
-          .forEach(
-              (key, after) ->
-                  ReferenceRows.at(family, key)
-                      .ifPresent(reference -> followReference(reference, family, key, after)));
+          .forEach((key, after) ->
+              ReferenceRows.at(family, key)
+                  .ifPresent(reference -> followReference(reference, family, key, after)));
     }
     if (!progress.isComplete()) {
       // A version may have moved from a key ahead of the steps to a key behind them.
@@ -200,18 +198,16 @@ final class LedgerUpdate {
     var extents = ReferenceRows.extents(reference, key, value);
     var before = stripesOf(ReferenceRows.extents(reference, key, rows.before(family, key)));
     var after = stripesOf(extents);
-    before.forEach(
-        (position, stripe) -> {
-          if (!stripe.equals(after.get(position))) {
-            remove(reference, stripe);
-          }
-        });
-    after.forEach(
-        (position, stripe) -> {
-          if (!stripe.equals(before.get(position))) {
-            add(reference, stripe);
-          }
-        });
+    before.forEach((position, stripe) -> {
+      if (!stripe.equals(after.get(position))) {
+        remove(reference, stripe);
+      }
+    });
+    after.forEach((position, stripe) -> {
+      if (!stripe.equals(before.get(position))) {
+        add(reference, stripe);
+      }
+    });
     switch (reference) {
       case ExtentReference.ContentReference(long number) -> {
         if (extents.stream().allMatch(extent -> Ledger.Stripe.of(extent).isPack())) {
@@ -281,25 +277,22 @@ final class LedgerUpdate {
   }
 
   private void queueVersions() {
-    versionsBefore.forEach(
-        (name, before) -> {
-          var after = versionsAfter.get(name);
-          // A copy onto itself has a new date, but its data still waits for re-encoding.
-          if (after == null
-              || (after.row.modifiedMillis() != before.row.modifiedMillis()
-                  && !after.isStoredLike(before))) {
-            // Most versions are queued at their creation time. Re-encoding removes other entries.
-            var _ = deleteIfPresent(before.queueKey(before.row.modifiedMillis()));
-          }
-        });
-    versionsAfter.forEach(
-        (name, after) -> {
-          if (needsReencoding(Optional.ofNullable(versionsBefore.get(name)), after)) {
-            var key = after.queueKey(clock);
-            rows.put(
-                Family.COUNTERS, key, LedgerRows.QUEUED_VERSION.encode(key, after.row.version()));
-          }
-        });
+    versionsBefore.forEach((name, before) -> {
+      var after = versionsAfter.get(name);
+      // A copy onto itself has a new date, but its data still waits for re-encoding.
+      if (after == null
+          || (after.row.modifiedMillis() != before.row.modifiedMillis()
+              && !after.isStoredLike(before))) {
+        // Most versions are queued at their creation time. Re-encoding removes other entries.
+        var _ = deleteIfPresent(before.queueKey(before.row.modifiedMillis()));
+      }
+    });
+    versionsAfter.forEach((name, after) -> {
+      if (needsReencoding(Optional.ofNullable(versionsBefore.get(name)), after)) {
+        var key = after.queueKey(clock);
+        rows.put(Family.COUNTERS, key, LedgerRows.QUEUED_VERSION.encode(key, after.row.version()));
+      }
+    });
   }
 
   private boolean needsReencoding(Optional<Version> before, Version after) {
@@ -352,22 +345,21 @@ final class LedgerUpdate {
 
   private void saveSums() {
     stripeChanges.values().forEach(this::saveStripe);
-    totalChanges.forEach(
-        (key, change) -> {
-          if (Arrays.stream(change).allMatch(number -> number == 0)) {
-            return;
-          }
-          var sums =
-              rows.get(Family.COUNTERS, key)
-                  .map(row -> NumbersRow.decode(key, row, change.length))
-                  .orElseGet(() -> new long[change.length]);
-          Arrays.setAll(sums, at -> sums[at] + change[at]);
-          if (sums[0] == 0) {
-            rows.delete(Family.COUNTERS, key);
-          } else {
-            rows.put(Family.COUNTERS, key, NumbersRow.encode(key, sums));
-          }
-        });
+    totalChanges.forEach((key, change) -> {
+      if (Arrays.stream(change).allMatch(number -> number == 0)) {
+        return;
+      }
+      var sums =
+          rows.get(Family.COUNTERS, key)
+              .map(row -> NumbersRow.decode(key, row, change.length))
+              .orElseGet(() -> new long[change.length]);
+      Arrays.setAll(sums, at -> sums[at] + change[at]);
+      if (sums[0] == 0) {
+        rows.delete(Family.COUNTERS, key);
+      } else {
+        rows.put(Family.COUNTERS, key, NumbersRow.encode(key, sums));
+      }
+    });
   }
 
   private void saveStripe(Ledger.Stripe change) {

@@ -130,10 +130,9 @@ final class LifecycleCandidateWalk {
     var position = positionAfter(version, created);
     Status status =
         previous
-            .<Status>map(
-                newer ->
-                    new Status.Noncurrent(
-                        newer.created(), newer.noncurrentObjectCount(), position.markerRunEnds()))
+            .<Status>map(newer ->
+                new Status.Noncurrent(
+                    newer.created(), newer.noncurrentObjectCount(), position.markerRunEnds()))
             .orElseGet(() -> new Status.Current(!isSameKey(versionsCursor)));
     var kind = kind(version);
     previous = Optional.of(position);

@@ -27,10 +27,9 @@ final class Locks {
             .lock()
             .get()
             .defaultRetention()
-            .map(
-                retention ->
-                    new Retention(
-                        retention.mode(), now.plus(Duration.ofDays(retention.period().days()))));
+            .map(retention ->
+                new Retention(
+                    retention.mode(), now.plus(Duration.ofDays(retention.period().days()))));
     return new ObjectLock(byDefault, requested.legalHold());
   }
 

@@ -98,11 +98,10 @@ final class PartQueries {
   private Optional<StoredPart> partAt(long offset) {
     return rows.last(
             Family.PARTS, RowKeys.partOffset(contentId, offset), RowKeys.partOffsets(contentId))
-        .flatMap(
-            row ->
-                read(
-                    (int) NumbersRow.decode(row.key(), row.value(), 1)[0],
-                    RowKeys.partOffsetOf(row.key())));
+        .flatMap(row ->
+            read(
+                (int) NumbersRow.decode(row.key(), row.value(), 1)[0],
+                RowKeys.partOffsetOf(row.key())));
   }
 
   private Optional<StoredPart> nextInPage(StoredPart part) {

@@ -216,11 +216,10 @@ public final class PartitionState {
       var use = BucketUse.of(rows, id).total();
       rows.get(Family.BUCKETS, at)
           .map(row -> RecordRow.BUCKET.decode(at, row).owner())
-          .ifPresent(
-              owner ->
-                  uses.put(
-                      owner,
-                      uses.getOrDefault(owner, AccountUse.NONE).plus(use.objects(), use.bytes())));
+          .ifPresent(owner ->
+              uses.put(
+                  owner,
+                  uses.getOrDefault(owner, AccountUse.NONE).plus(use.objects(), use.bytes())));
     }
     for (var row : rows.all(Family.COUNTERS, RowKeys.accountUses())) {
       var quota = RecordRow.ACCOUNT_USE.decode(row.key(), row.value()).quota();
@@ -229,12 +228,11 @@ public final class PartitionState {
           row.key(),
           RecordRow.ACCOUNT_USE.encode(row.key(), AccountUse.NONE.withQuota(quota)));
     }
-    uses.forEach(
-        (account, use) -> {
-          var key = RowKeys.accountUse(account);
-          var quota = Batch.accountOf(rows, account).quota();
-          rows.put(Family.COUNTERS, key, RecordRow.ACCOUNT_USE.encode(key, use.withQuota(quota)));
-        });
+    uses.forEach((account, use) -> {
+      var key = RowKeys.accountUse(account);
+      var quota = Batch.accountOf(rows, account).quota();
+      rows.put(Family.COUNTERS, key, RecordRow.ACCOUNT_USE.encode(key, use.withQuota(quota)));
+    });
     endShares(rows);
   }
 

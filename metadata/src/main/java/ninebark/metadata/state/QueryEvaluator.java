@@ -92,13 +92,10 @@ public record QueryEvaluator(Rows rows) {
       }
       case Query.ReadAnnotation(var bucket, var key, var version, var name) ->
           lookup(bucket, key, version)
-              .map(
-                  row ->
-                      Annotations.find(rows, row.annotations(), name)
-                          .map(
-                              found ->
-                                  new Query.Annotation(
-                                      row.version(), found.info(name), found.content())));
+              .map(row ->
+                  Annotations.find(rows, row.annotations(), name)
+                      .map(found ->
+                          new Query.Annotation(row.version(), found.info(name), found.content())));
       case Query.ListAnnotations list ->
           lookup(list.bucket(), list.key(), list.version())
               .map(row -> Annotations.list(rows, row, list.prefix(), list.after(), list.limit()));
@@ -331,13 +328,12 @@ public record QueryEvaluator(Rows rows) {
       case VersionSelector.Exactly(var id) ->
           versions
               .find(id)
-              .map(
-                  version ->
-                      switch (version) {
-                        case StoredVersion.ObjectVersion stored -> new Lookup.Hit<>(stored.row());
-                        case StoredVersion.DeleteMarker marker ->
-                            QueryEvaluator.<ObjectRow>marker(marker);
-                      })
+              .map(version ->
+                  switch (version) {
+                    case StoredVersion.ObjectVersion stored -> new Lookup.Hit<>(stored.row());
+                    case StoredVersion.DeleteMarker marker ->
+                        QueryEvaluator.<ObjectRow>marker(marker);
+                  })
               .orElseGet(Lookup.NoSuchVersion::new);
     };
   }
@@ -376,10 +372,9 @@ public record QueryEvaluator(Rows rows) {
         throw new DamagedRowException("content of " + bucket + "/" + key + ": the row is missing");
       }
     }
-    return found.map(
-        row -> {
-          throw new IllegalStateException("only a hit has a row: " + row);
-        });
+    return found.map(row -> {
+      throw new IllegalStateException("only a hit has a row: " + row);
+    });
   }
 
   private Optional<Content> content(KeyPosition object, ObjectRow.Place place) {

@@ -61,14 +61,9 @@ final class QuotaShares {
     var account = new Quota.Holder.OfAccount(bucket.owner());
     return excess(
             batch, Quota.Scope.BUCKET, new Quota.Holder.OfBucket(bucket.id()), bucket.quota(), more)
-        .or(
-            () ->
-                excess(
-                    batch,
-                    Quota.Scope.ACCOUNT,
-                    account,
-                    batch.account(bucket.owner()).quota(),
-                    more));
+        .or(() ->
+            excess(
+                batch, Quota.Scope.ACCOUNT, account, batch.account(bucket.owner()).quota(), more));
   }
 
   private static Optional<Quota.Excess> excess(

@@ -51,14 +51,13 @@ final class ReferenceRows {
   /** Decodes the extents of a row; none if it has no value. */
   static List<Extent> extents(ExtentReference reference, byte[] key, Optional<byte[]> value) {
     return value
-        .map(
-            row ->
-                switch (reference) {
-                  case ExtentReference.ContentReference _ -> RecordRow.CONTENT.decode(key, row);
-                  case ExtentReference.PartReference _ -> PartRow.decode(key, row).content();
-                  case ExtentReference.AnnotationReference _ ->
-                      AnnotationRow.decode(key, row).content();
-                })
+        .map(row ->
+            switch (reference) {
+              case ExtentReference.ContentReference _ -> RecordRow.CONTENT.decode(key, row);
+              case ExtentReference.PartReference _ -> PartRow.decode(key, row).content();
+              case ExtentReference.AnnotationReference _ ->
+                  AnnotationRow.decode(key, row).content();
+            })
         .map(GarbageQueue::extentsOf)
         .orElse(List.of());
   }

@@ -142,12 +142,11 @@ public final class RenamedObjects {
         .newest()
         .filter(newest -> newest instanceof StoredVersion.DeleteMarker)
         .filter(marker -> marker.number() > renamed.number())
-        .filter(
-            marker ->
-                versions
-                    .newestInVersions(marker.number())
-                    .filter(below -> below.number() > renamed.number())
-                    .isEmpty());
+        .filter(marker ->
+            versions
+                .newestInVersions(marker.number())
+                .filter(below -> below.number() > renamed.number())
+                .isEmpty());
   }
 
   private static ObjectRow.Place store(Batch batch, Content content) {

@@ -84,14 +84,13 @@ final class RootState {
           // It has ended, and its changes are delivered.
           new Reply.Done();
       case Command.SaveReceived(var _, var bucket, var received, boolean hasExisting) ->
-          done(
-              () -> {
-                boolean isUnwatched = ChangeRows.advance(batch, bucket, received, hasExisting);
-                // Others have copies of the settings.
-                if (isUnwatched && batch.bounds().own().isEmpty()) {
-                  var _ = deleteDocument(new Command.DeleteDocument(bucket, DocumentName.WATCHED));
-                }
-              });
+          done(() -> {
+            boolean isUnwatched = ChangeRows.advance(batch, bucket, received, hasExisting);
+            // Others have copies of the settings.
+            if (isUnwatched && batch.bounds().own().isEmpty()) {
+              var _ = deleteDocument(new Command.DeleteDocument(bucket, DocumentName.WATCHED));
+            }
+          });
       case Command.WatchChanges(var bucket) -> watchChanges(bucket);
       case Command.FinishMigration finish -> finishMigration(finish);
       case Command.PublishClusterMap(var map) -> ClusterMapRows.publish(rows, map);
@@ -114,10 +113,9 @@ final class RootState {
       case Command.SaveReencoding(var reencoding) -> done(() -> saveReencoding(reencoding));
       case Command.BuildLedger(int rowCount) -> done(() -> batch.buildLedger(rowCount));
       case Command.RemoveQueuedVersions(var entries) ->
-          done(
-              () ->
-                  entries.forEach(
-                      entry -> rows.delete(Family.COUNTERS, LedgerRows.queuedVersion(entry))));
+          done(() ->
+              entries.forEach(
+                  entry -> rows.delete(Family.COUNTERS, LedgerRows.queuedVersion(entry))));
       case Command.TrimPartition(int limit) -> PartitionTrim.evaluate(batch, limit);
       case Command.SplitPartition split -> PartitionState.split(batch, split);
       case Command.PlacePartition place -> PartitionState.place(batch, place);
@@ -269,14 +267,13 @@ final class RootState {
     update
         .copy()
         .filter(copy -> before.isEmpty() || before.get().epoch() <= copy.epoch())
-        .ifPresent(
-            copy -> {
-              batch.saveBucket(copy);
-              update
-                  .feed()
-                  .filter(_ -> batch.bounds().has(id))
-                  .ifPresent(feed -> ChangeRows.copyConsumers(batch, feed));
-            });
+        .ifPresent(copy -> {
+          batch.saveBucket(copy);
+          update
+              .feed()
+              .filter(_ -> batch.bounds().has(id))
+              .ifPresent(feed -> ChangeRows.copyConsumers(batch, feed));
+        });
   }
 
   /** Ends the change feed of a deleted bucket, unless the last changes are not delivered yet. */
@@ -351,10 +348,8 @@ final class RootState {
   private Reply.ChangeBucket setQuota(Command.SetQuota set) {
     return batch
         .bucket(set.bucket())
-        .map(
-            bucket ->
-                changed(
-                    bucket, bucket.versioning(), bucket.lock(), set.quota(), bucket.documents()))
+        .map(bucket ->
+            changed(bucket, bucket.versioning(), bucket.lock(), set.quota(), bucket.documents()))
         .orElseGet(Reply.ChangeBucket.NoSuchBucket::new);
   }
 

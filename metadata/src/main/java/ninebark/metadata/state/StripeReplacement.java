@@ -115,12 +115,10 @@ final class StripeReplacement {
         var key = RowKeys.content(number);
         yield rows.get(Family.CONTENTS, key)
             .map(value -> RecordRow.CONTENT.decode(key, value))
-            .map(
-                content ->
-                    new Location(
-                        content,
-                        other ->
-                            rows.put(Family.CONTENTS, key, RecordRow.CONTENT.encode(key, other))));
+            .map(content ->
+                new Location(
+                    content,
+                    other -> rows.put(Family.CONTENTS, key, RecordRow.CONTENT.encode(key, other))));
       }
       case ExtentReference.PartReference(long content, int number) -> {
         var key = RowKeys.part(content, number);
@@ -129,25 +127,21 @@ final class StripeReplacement {
         yield ofThis
             .flatMap(_ -> rows.get(Family.PARTS, key))
             .map(value -> PartRow.decode(key, value))
-            .map(
-                part ->
-                    new Location(
-                        part.content(),
-                        other -> rows.put(Family.PARTS, key, part.withContent(other).encode(key))));
+            .map(part ->
+                new Location(
+                    part.content(),
+                    other -> rows.put(Family.PARTS, key, part.withContent(other).encode(key))));
       }
       case ExtentReference.AnnotationReference(long set, var name) -> {
         var key = RowKeys.annotation(set, name);
         yield rows.get(Family.ANNOTATIONS, key)
             .map(value -> AnnotationRow.decode(key, value))
-            .map(
-                annotation ->
-                    new Location(
-                        annotation.content(),
-                        other ->
-                            rows.put(
-                                Family.ANNOTATIONS,
-                                key,
-                                annotation.withContent(other).encode(key))));
+            .map(annotation ->
+                new Location(
+                    annotation.content(),
+                    other ->
+                        rows.put(
+                            Family.ANNOTATIONS, key, annotation.withContent(other).encode(key))));
       }
     };
   }

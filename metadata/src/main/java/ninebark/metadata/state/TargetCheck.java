@@ -14,12 +14,11 @@ final class TargetCheck {
       KeyVersions versions, LifecycleTarget.Current target) {
     return versions
         .current()
-        .filter(
-            version ->
-                version.id().equals(target.version())
-                    && version.modifiedMillis() == target.created().toEpochMilli()
-                    && version.row().etag().equals(target.etag())
-                    && version.row().tags().equals(target.tags()));
+        .filter(version ->
+            version.id().equals(target.version())
+                && version.modifiedMillis() == target.created().toEpochMilli()
+                && version.row().etag().equals(target.etag())
+                && version.row().tags().equals(target.tags()));
   }
 
   /** Returns a noncurrent version or delete marker if it is still as observed. */
@@ -27,18 +26,15 @@ final class TargetCheck {
       KeyVersions versions, LifecycleTarget.Noncurrent target) {
     return versions
         .find(target.version())
-        .filter(
-            version ->
-                versions
-                        .nextNewer(version)
-                        .filter(
-                            newer ->
-                                newer.modifiedMillis() == target.noncurrentSince().toEpochMilli())
-                        .isPresent()
-                    && hasTags(version, target.tags())
-                    && versions.countNewerObjects(
-                            version, target.keepNewest(), target.markerRunEnds())
-                        >= target.keepNewest());
+        .filter(version ->
+            versions
+                    .nextNewer(version)
+                    .filter(
+                        newer -> newer.modifiedMillis() == target.noncurrentSince().toEpochMilli())
+                    .isPresent()
+                && hasTags(version, target.tags())
+                && versions.countNewerObjects(version, target.keepNewest(), target.markerRunEnds())
+                    >= target.keepNewest());
   }
 
   private static boolean hasTags(StoredVersion version, List<Tag> tags) {

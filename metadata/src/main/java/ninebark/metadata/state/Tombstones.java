@@ -61,15 +61,14 @@ final class Tombstones {
     var all = RowKeys.bucketPrefix(list.bucket());
     var from =
         list.after()
-            .map(
-                after -> {
-                  var key = after.key().getBytes(StandardCharsets.UTF_8);
-                  var object = RowKeys.object(list.bucket(), key);
-                  return after
-                      .version()
-                      .map(id -> RowKeys.justAfter(RowKeys.versionId(object, id)))
-                      .orElse(object);
-                })
+            .map(after -> {
+              var key = after.key().getBytes(StandardCharsets.UTF_8);
+              var object = RowKeys.object(list.bucket(), key);
+              return after
+                  .version()
+                  .map(id -> RowKeys.justAfter(RowKeys.versionId(object, id)))
+                  .orElse(object);
+            })
             .orElse(all);
     var found = rows.first(list.limit(), Family.TOMBSTONES, from, RowKeys.after(all));
     var page =

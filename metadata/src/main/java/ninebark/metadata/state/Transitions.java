@@ -101,11 +101,10 @@ final class Transitions {
       case LifecycleTarget.Current current -> TargetCheck.current(versions, current);
       case LifecycleTarget.Noncurrent noncurrent ->
           TargetCheck.noncurrent(versions, noncurrent)
-              .flatMap(
-                  existing ->
-                      existing instanceof StoredVersion.ObjectVersion stored
-                          ? Optional.of(stored)
-                          : Optional.empty());
+              .flatMap(existing ->
+                  existing instanceof StoredVersion.ObjectVersion stored
+                      ? Optional.of(stored)
+                      : Optional.empty());
     };
   }
 

@@ -67,12 +67,11 @@ final class VersionReferenceWalk {
         }
         var key = RowKeys.content(number);
         rows.get(Family.CONTENTS, key)
-            .ifPresent(
-                value ->
-                    add(
-                        new ExtentReference.ContentReference(number),
-                        value,
-                        RecordRow.CONTENT.decode(key, value)));
+            .ifPresent(value ->
+                add(
+                    new ExtentReference.ContentReference(number),
+                    value,
+                    RecordRow.CONTENT.decode(key, value)));
       }
       case ObjectRow.Place.Parts(long content, int _) -> addParts(content, firstPart);
     }

@@ -139,10 +139,9 @@ final class VersionStack {
     return versions
         .find(VersionId.NULL)
         .flatMap(KeyspaceState::object)
-        .filter(
-            object ->
-                bucket.documents().contains(DocumentName.MFA_DELETE)
-                    || Locks.forbidsRemoval(object.row(), batch, false))
+        .filter(object ->
+            bucket.documents().contains(DocumentName.MFA_DELETE)
+                || Locks.forbidsRemoval(object.row(), batch, false))
         .isPresent();
   }
 

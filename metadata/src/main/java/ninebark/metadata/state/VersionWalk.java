@@ -232,14 +232,12 @@ final class VersionWalk {
     return versions
         .find(version)
         .map(StoredVersion::number)
-        .orElseGet(
-            () ->
-                switch (version) {
-                  case VersionId.Null() -> 0L;
-                  case VersionId.Imported _ -> START;
-                  case VersionId.Numbered(_, long number) ->
-                      versions.hasImported() ? START : number;
-                });
+        .orElseGet(() ->
+            switch (version) {
+              case VersionId.Null() -> 0L;
+              case VersionId.Imported _ -> START;
+              case VersionId.Numbered(_, long number) -> versions.hasImported() ? START : number;
+            });
   }
 
   private static VersionId idOf(Entry entry) {

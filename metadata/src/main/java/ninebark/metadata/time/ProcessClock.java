@@ -96,13 +96,12 @@ public final class ProcessClock implements StoreClock {
 
   /** Counts the time since the last round, which must go on while the index is offline. */
   void keepRunning() {
-    basis.ifPresent(
-        old ->
-            set(
-                old.time,
-                old.isAlone ? OptionalLong.of(machine.millis()) : OptionalLong.empty(),
-                old.isAlone,
-                old.isRecorded));
+    basis.ifPresent(old ->
+        set(
+            old.time,
+            old.isAlone ? OptionalLong.of(machine.millis()) : OptionalLong.empty(),
+            old.isAlone,
+            old.isRecorded));
   }
 
   private static long lastJump(Basis before, StoreTime now) {

@@ -313,16 +313,15 @@ class LifecycleEvaluatorTest {
             whens.map(when -> (Expiration) new Expiration.Objects(when)).optional(),
             Arbitraries.integers().between(1, 40),
             Arbitraries.integers().between(0, 3))
-        .as(
-            (filter, expiration, days, keep) ->
-                rule(
-                    "",
-                    filter,
-                    expiration,
-                    Optional.of(
-                        new NoncurrentExpiration(
-                            days, keep == 0 ? OptionalInt.empty() : OptionalInt.of(keep))),
-                    OptionalInt.of(days)));
+        .as((filter, expiration, days, keep) ->
+            rule(
+                "",
+                filter,
+                expiration,
+                Optional.of(
+                    new NoncurrentExpiration(
+                        days, keep == 0 ? OptionalInt.empty() : OptionalInt.of(keep))),
+                OptionalInt.of(days)));
   }
 
   @Provide
@@ -348,9 +347,8 @@ class LifecycleEvaluatorTest {
                 .map(isOnlyVersion -> (Status) new Status.Current(isOnlyVersion)),
             Combinators.combine(
                     Arbitraries.integers().between(0, 20), Arbitraries.integers().between(0, 4))
-                .as(
-                    (days, newer) ->
-                        (Status) new Status.Noncurrent(DAY.after(CREATED, days), newer)));
+                .as((days, newer) ->
+                    (Status) new Status.Noncurrent(DAY.after(CREATED, days), newer)));
     return Combinators.combine(standings, kinds).as(LifecycleEvaluatorTest::version);
   }
 
@@ -400,25 +398,24 @@ class LifecycleEvaluatorTest {
       @ForAll("someRules") List<LifecycleRule> rules,
       @ForAll("versions") LifecycleCandidate version) {
     next(book(rules.toArray(LifecycleRule[]::new)), version)
-        .ifPresent(
-            due -> {
-              switch (due.action()) {
-                case Action.ExpireCurrent() -> {
-                  assertThat(version.status()).isInstanceOf(Status.Current.class);
-                  assertThat(version.kind()).isInstanceOf(Kind.Stored.class);
-                }
-                case Action.RemoveDeleteMarker() -> {
-                  assertThat(version.status()).isEqualTo(new Status.Current(true));
-                  assertThat(version.kind()).isEqualTo(new Kind.DeleteMarker());
-                }
-                case Action.RemoveNoncurrent(int keep) ->
-                    assertThat(((Status.Noncurrent) version.status()).newerObjectCount())
-                        .isGreaterThanOrEqualTo(keep);
-                case Action.AbortUpload() -> throw new AssertionError("not for a version");
-                case Action.Transition transition -> throw new AssertionError(transition);
-                case Action.ChangeTier shift -> throw new AssertionError(shift);
-              }
-            });
+        .ifPresent(due -> {
+          switch (due.action()) {
+            case Action.ExpireCurrent() -> {
+              assertThat(version.status()).isInstanceOf(Status.Current.class);
+              assertThat(version.kind()).isInstanceOf(Kind.Stored.class);
+            }
+            case Action.RemoveDeleteMarker() -> {
+              assertThat(version.status()).isEqualTo(new Status.Current(true));
+              assertThat(version.kind()).isEqualTo(new Kind.DeleteMarker());
+            }
+            case Action.RemoveNoncurrent(int keep) ->
+                assertThat(((Status.Noncurrent) version.status()).newerObjectCount())
+                    .isGreaterThanOrEqualTo(keep);
+            case Action.AbortUpload() -> throw new AssertionError("not for a version");
+            case Action.Transition transition -> throw new AssertionError(transition);
+            case Action.ChangeTier shift -> throw new AssertionError(shift);
+          }
+        });
   }
 
   private static LifecycleRule moving(String id, Filter filter, int days, String storageClass) {

@@ -170,17 +170,16 @@ class IndexMirrorsTest {
   private static Thread write(
       Running running, Bucket bucket, String prefix, AtomicBoolean stop, Queue<String> keys) {
     return Thread.ofPlatform()
-        .start(
-            () -> {
-              try {
-                for (int i = 0; !stop.get(); i++) {
-                  put(running, bucket, prefix + i);
-                  keys.add(prefix + i);
-                }
-              } catch (IOException lostDrive) {
-                // The remaining writes were not acknowledged.
-              }
-            });
+        .start(() -> {
+          try {
+            for (int i = 0; !stop.get(); i++) {
+              put(running, bucket, prefix + i);
+              keys.add(prefix + i);
+            }
+          } catch (IOException lostDrive) {
+            // The remaining writes were not acknowledged.
+          }
+        });
   }
 
   @Test
@@ -897,11 +896,10 @@ class IndexMirrorsTest {
     }
     try (var mirror = new Mirror(disks().getFirst().disk(), old.getParent(), false, 2, false)) {
 
-      Waiting.await(
-          () -> {
-            mirror.copyBaseIfDue(rows, folder.resolve("checkpoint"));
-            return Files.notExists(old);
-          });
+      Waiting.await(() -> {
+        mirror.copyBaseIfDue(rows, folder.resolve("checkpoint"));
+        return Files.notExists(old);
+      });
     }
     assertThat(copyCount).hasValue(1);
   }

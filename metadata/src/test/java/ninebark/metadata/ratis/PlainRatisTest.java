@@ -133,14 +133,11 @@ class PlainRatisTest {
     start(
         properties,
         peers("abc").stream()
-            .map(
-                peer ->
-                    RaftPeer.newBuilder(peer)
-                        .setAddress(
-                            peer.getId().toString().equals("b")
-                                ? follower.address()
-                                : "127.0.0.1:1")
-                        .build())
+            .map(peer ->
+                RaftPeer.newBuilder(peer)
+                    .setAddress(
+                        peer.getId().toString().equals("b") ? follower.address() : "127.0.0.1:1")
+                    .build())
             .toList());
     timeOut();
   }

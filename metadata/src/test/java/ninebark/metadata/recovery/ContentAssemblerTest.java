@@ -115,10 +115,9 @@ class ContentAssemblerTest {
         .hasSize(2)
         .noneMatch(ContentAssembler.CompleteContent::isUncertain);
     assertThat(found.complete())
-        .allMatch(
-            complete ->
-                complete.extents().getFirst().stripe().serial() + 1
-                    == complete.extents().getLast().stripe().serial());
+        .allMatch(complete ->
+            complete.extents().getFirst().stripe().serial() + 1
+                == complete.extents().getLast().stripe().serial());
   }
 
   @Test

@@ -74,11 +74,10 @@ class BackgroundCopyTest {
   }
 
   private CompletableFuture<Void> copyLater() throws IOException {
-    return store.copyInBackground(
-        copy -> {
-          var _ = mayCopy.join();
-          copy.into(folder.resolve("copy"));
-        });
+    return store.copyInBackground(copy -> {
+      var _ = mayCopy.join();
+      copy.into(folder.resolve("copy"));
+    });
   }
 
   private interface Call {
@@ -90,15 +89,14 @@ class BackgroundCopyTest {
     var ended = new CompletableFuture<Void>();
     var thread =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  try {
-                    call.run();
-                    ended.complete(null);
-                  } catch (IOException failure) {
-                    ended.completeExceptionally(failure);
-                  }
-                });
+            .start(() -> {
+              try {
+                call.run();
+                ended.complete(null);
+              } catch (IOException failure) {
+                ended.completeExceptionally(failure);
+              }
+            });
     Waiting.await(() -> thread.getState() == Thread.State.WAITING || ended.isDone());
     assertThat(ended).isNotDone();
     return ended;

@@ -74,13 +74,12 @@ class RocksRowStoreTest {
       var written = new AtomicBoolean();
       try (var threads = Executors.newSingleThreadExecutor()) {
         var flushes =
-            threads.submit(
-                () -> {
-                  while (!written.get()) {
-                    store.flush();
-                  }
-                  return null;
-                });
+            threads.submit(() -> {
+              while (!written.get()) {
+                store.flush();
+              }
+              return null;
+            });
         while (last < 3000 || (store.flushed().index() <= 0 && !flushes.isDone())) {
           last++;
           var changes = new Draft(store.live());

@@ -144,11 +144,10 @@ class FormatsTest {
   void hand_written_rows_are_decoded_as_they_were_encoded() throws Exception {
     var golden = golden();
     objects()
-        .forEach(
-            (name, row) ->
-                assertThat(ObjectRow.decode(ROW, golden.get("object." + name)))
-                    .as(name)
-                    .isEqualTo(row));
+        .forEach((name, row) ->
+            assertThat(ObjectRow.decode(ROW, golden.get("object." + name)))
+                .as(name)
+                .isEqualTo(row));
     assertThat(NumbersRow.decode(ROW, golden.get("numbers"), 3))
         .containsExactly(1, -2, Long.MAX_VALUE);
   }

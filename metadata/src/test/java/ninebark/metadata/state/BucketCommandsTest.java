@@ -93,17 +93,16 @@ class BucketCommandsTest {
     changes.put("replication", replicate("others"));
     changes.put("origin", GET_ORIGIN);
 
-    changes.forEach(
-        (name, change) -> {
-          var store = root.snapshot();
-          var reply = store.submit(change);
-          boolean isAllowed = List.of(allowed.split(" ")).contains(name);
-          var after = store.bucket(BUCKET);
-          assertThat(reply)
-              .as(name)
-              .isEqualTo(isAllowed ? new Reply.ChangeBucket.Changed(after) : INVALID);
-          assertThat(after.epoch()).as(name).isEqualTo(epoch() + (isAllowed ? 1 : 0));
-        });
+    changes.forEach((name, change) -> {
+      var store = root.snapshot();
+      var reply = store.submit(change);
+      boolean isAllowed = List.of(allowed.split(" ")).contains(name);
+      var after = store.bucket(BUCKET);
+      assertThat(reply)
+          .as(name)
+          .isEqualTo(isAllowed ? new Reply.ChangeBucket.Changed(after) : INVALID);
+      assertThat(after.epoch()).as(name).isEqualTo(epoch() + (isAllowed ? 1 : 0));
+    });
   }
 
   @Test

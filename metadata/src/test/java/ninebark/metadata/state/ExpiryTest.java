@@ -394,13 +394,12 @@ class ExpiryTest {
         .query(new Query.ListVersions(bucket().id(), prefix, "", Optional.empty(), 1000))
         .entries()
         .stream()
-        .map(
-            entry ->
-                switch (entry) {
-                  case VersionListing.Entry.Version version -> version.id();
-                  case VersionListing.Entry.DeleteMarker marker -> marker.id();
-                  case VersionListing.Entry.CommonPrefix common -> throw new AssertionError(common);
-                })
+        .map(entry ->
+            switch (entry) {
+              case VersionListing.Entry.Version version -> version.id();
+              case VersionListing.Entry.DeleteMarker marker -> marker.id();
+              case VersionListing.Entry.CommonPrefix common -> throw new AssertionError(common);
+            })
         .toList();
   }
 

@@ -188,13 +188,12 @@ class HistoryTest {
       }
       return new Content.Striped(
           IntStream.range(0, random.nextInt(3))
-              .mapToObj(
-                  i ->
-                      new Extent(
-                          new StripeId(clusterMillis() - random.nextInt(50), ++serial),
-                          new GroupId(random.nextInt(5)),
-                          1 + random.nextInt(100),
-                          64))
+              .mapToObj(i ->
+                  new Extent(
+                      new StripeId(clusterMillis() - random.nextInt(50), ++serial),
+                      new GroupId(random.nextInt(5)),
+                      1 + random.nextInt(100),
+                      64))
               .toList());
     }
 
@@ -447,13 +446,12 @@ class HistoryTest {
     private IndexModel.UploadName openUpload(BucketId bucket) {
       var open =
           Optional.ofNullable(model.buckets.get(bucket.value()))
-              .map(
-                  found ->
-                      found.uploads.keySet().stream()
-                          .sorted(
-                              java.util.Comparator.comparing(IndexModel.UploadName::key)
-                                  .thenComparing(IndexModel.UploadName::id))
-                          .toList())
+              .map(found ->
+                  found.uploads.keySet().stream()
+                      .sorted(
+                          java.util.Comparator.comparing(IndexModel.UploadName::key)
+                              .thenComparing(IndexModel.UploadName::id))
+                      .toList())
               .orElseGet(List::of);
       return open.isEmpty() || rarely()
           ? new IndexModel.UploadName(key().value(), upload())
@@ -466,16 +464,13 @@ class HistoryTest {
       var parts = new ArrayList<Command.CompletedPart>();
       Optional.ofNullable(model.buckets.get(bucket.value()))
           .flatMap(found -> Optional.ofNullable(found.uploads.get(name)))
-          .ifPresent(
-              upload ->
-                  upload.parts.forEach(
-                      (number, part) -> {
-                        boolean last = number.equals(upload.parts.lastKey());
-                        if (last || part.length() >= 5 << 20 || rarely()) {
-                          parts.add(
-                              new Command.CompletedPart(number, rarely() ? etag() : part.etag()));
-                        }
-                      }));
+          .ifPresent(upload ->
+              upload.parts.forEach((number, part) -> {
+                boolean last = number.equals(upload.parts.lastKey());
+                if (last || part.length() >= 5 << 20 || rarely()) {
+                  parts.add(new Command.CompletedPart(number, rarely() ? etag() : part.etag()));
+                }
+              }));
       var key = new ObjectKey(name.key());
       var precondition =
           random.nextBoolean()
@@ -596,10 +591,9 @@ class HistoryTest {
       assertThat(again.replies()).as(name).isEqualTo(replies);
       again
           .changes()
-          .forEach(
-              (family, key, value) -> {
-                throw new AssertionError(name + ": a retried entry changes " + family);
-              });
+          .forEach((family, key, value) -> {
+            throw new AssertionError(name + ": a retried entry changes " + family);
+          });
     }
 
     void step() throws Exception {
@@ -690,12 +684,11 @@ class HistoryTest {
             && version.key().equals(key.value())) {
           retention(bucket, key, version.id())
               .filter(retention -> retention.mode() == Retention.Mode.COMPLIANCE)
-              .ifPresent(
-                  retention ->
-                      complianceLocks.merge(
-                          new LockedVersion(bucket, key, version.id()),
-                          retention.until(),
-                          (a, b) -> a.isAfter(b) ? a : b));
+              .ifPresent(retention ->
+                  complianceLocks.merge(
+                      new LockedVersion(bucket, key, version.id()),
+                      retention.until(),
+                      (a, b) -> a.isAfter(b) ? a : b));
         }
       }
     }
@@ -709,15 +702,13 @@ class HistoryTest {
     /** No version under compliance retention is deleted or released before its end. */
     private void checkComplianceLocks() {
       complianceLocks.values().removeIf(until -> !until.isAfter(model.now()));
-      complianceLocks.forEach(
-          (locked, until) ->
-              assertThat(retention(locked.bucket(), locked.key(), locked.version()))
-                  .as("%s, entry %d: %s until %s", name, sequence, locked, until)
-                  .hasValueSatisfying(
-                      retention -> {
-                        assertThat(retention.mode()).isEqualTo(Retention.Mode.COMPLIANCE);
-                        assertThat(retention.until()).isAfterOrEqualTo(until);
-                      }));
+      complianceLocks.forEach((locked, until) ->
+          assertThat(retention(locked.bucket(), locked.key(), locked.version()))
+              .as("%s, entry %d: %s until %s", name, sequence, locked, until)
+              .hasValueSatisfying(retention -> {
+                assertThat(retention.mode()).isEqualTo(Retention.Mode.COMPLIANCE);
+                assertThat(retention.until()).isAfterOrEqualTo(until);
+              }));
     }
 
     void compare() throws Exception {
@@ -758,9 +749,8 @@ class HistoryTest {
         }
         compareUploads(id, bucket);
       }
-      accounts.forEach(
-          (account, use) ->
-              assertThat(query(new Query.MeasureAccount(account))).as(name).isEqualTo(use));
+      accounts.forEach((account, use) ->
+          assertThat(query(new Query.MeasureAccount(account))).as(name).isEqualTo(use));
       compareReferences();
       query(new Query.ReadLeftovers()).ifPresent(this::compareLeftovers);
       if (query(new Query.ReadLedgerStatus()).isComplete()) {
@@ -795,19 +785,16 @@ class HistoryTest {
                   .map(upload -> new IndexModel.UploadName(upload.key().value(), upload.id())))
           .as(name)
           .containsExactlyInAnyOrderElementsOf(bucket.uploads.keySet());
-      bucket.uploads.forEach(
-          (upload, open) ->
-              assertThat(
-                      query(
-                              new Query.ListParts(
-                                  id, new ObjectKey(upload.key()), upload.id(), 0, 100))
-                          .stream()
-                          .map(part -> Map.entry(part.number(), part.etag())))
-                  .as(name)
-                  .containsExactlyElementsOf(
-                      open.parts.entrySet().stream()
-                          .map(part -> Map.entry(part.getKey(), part.getValue().etag()))
-                          .toList()));
+      bucket.uploads.forEach((upload, open) ->
+          assertThat(
+                  query(new Query.ListParts(id, new ObjectKey(upload.key()), upload.id(), 0, 100))
+                      .stream()
+                      .map(part -> Map.entry(part.number(), part.etag())))
+              .as(name)
+              .containsExactlyElementsOf(
+                  open.parts.entrySet().stream()
+                      .map(part -> Map.entry(part.getKey(), part.getValue().etag()))
+                      .toList()));
     }
 
     /** Pages of any size return each reference once. */
@@ -838,9 +825,8 @@ class HistoryTest {
       var found = query(new Query.FindBucket(bucket.name)).orElseThrow();
       assertThat(found.id()).isEqualTo(id);
       assertThat(Settings.of(found)).as(name).isEqualTo(Settings.of(bucket));
-      bucket.documents.forEach(
-          (document, text) ->
-              assertThat(query(new Query.ReadDocument(id, document))).as(name).contains(text));
+      bucket.documents.forEach((document, text) ->
+          assertThat(query(new Query.ReadDocument(id, document))).as(name).contains(text));
       assertThat(query(new Query.ReadDocument(id, DocumentName.of("does not exist")))).isEmpty();
     }
 
@@ -885,17 +871,16 @@ class HistoryTest {
           .as(name)
           .containsExactlyElementsOf(
               version.annotations.values().stream().map(payload -> payload.info()).toList());
-      version.annotations.forEach(
-          (label, payload) -> {
-            var annotation =
-                query(new Query.ReadAnnotation(bucket, key, selector, label))
-                    .hit()
-                    .orElseThrow()
-                    .orElseThrow();
-            assertThat(annotation.version()).isEqualTo(version.id.orElseThrow());
-            assertThat(annotation.info()).isEqualTo(payload.info());
-            assertThat(IndexModel.extents(annotation.content())).isEqualTo(payload.extents());
-          });
+      version.annotations.forEach((label, payload) -> {
+        var annotation =
+            query(new Query.ReadAnnotation(bucket, key, selector, label))
+                .hit()
+                .orElseThrow()
+                .orElseThrow();
+        assertThat(annotation.version()).isEqualTo(version.id.orElseThrow());
+        assertThat(annotation.info()).isEqualTo(payload.info());
+        assertThat(IndexModel.extents(annotation.content())).isEqualTo(payload.extents());
+      });
     }
 
     private void compareContent(IndexModel.Bytes expected, Content content) {
@@ -1002,67 +987,65 @@ class HistoryTest {
     private static List<VersionListing.Entry> expectedVersions(
         ModelBucket bucket, String prefix, String delimiter) {
       var entries = new ArrayList<VersionListing.Entry>();
-      bucket.keys.forEach(
-          (key, versions) -> {
-            if (!key.startsWith(prefix)) {
-              return;
-            }
-            var commonPrefix = commonPrefix(key, prefix, delimiter);
-            if (commonPrefix.isPresent()) {
-              var entry = new VersionListing.Entry.CommonPrefix(commonPrefix.get());
-              if (!entries.contains(entry)) {
-                entries.add(entry);
-              }
-              return;
-            }
-            for (var version : versions) {
-              boolean latest = version == versions.getFirst();
-              entries.add(
-                  version.isMarker
-                      ? new VersionListing.Entry.DeleteMarker(
-                          key, version.id.orElseThrow(), latest, version.modified, version.owner)
-                      : new VersionListing.Entry.Version(
-                          key,
-                          version.id.orElseThrow(),
-                          latest,
-                          version.etag,
-                          version.length,
-                          version.modified,
-                          version.storageClass,
-                          version.owner,
-                          version.checksums));
-            }
-          });
+      bucket.keys.forEach((key, versions) -> {
+        if (!key.startsWith(prefix)) {
+          return;
+        }
+        var commonPrefix = commonPrefix(key, prefix, delimiter);
+        if (commonPrefix.isPresent()) {
+          var entry = new VersionListing.Entry.CommonPrefix(commonPrefix.get());
+          if (!entries.contains(entry)) {
+            entries.add(entry);
+          }
+          return;
+        }
+        for (var version : versions) {
+          boolean latest = version == versions.getFirst();
+          entries.add(
+              version.isMarker
+                  ? new VersionListing.Entry.DeleteMarker(
+                      key, version.id.orElseThrow(), latest, version.modified, version.owner)
+                  : new VersionListing.Entry.Version(
+                      key,
+                      version.id.orElseThrow(),
+                      latest,
+                      version.etag,
+                      version.length,
+                      version.modified,
+                      version.storageClass,
+                      version.owner,
+                      version.checksums));
+        }
+      });
       return entries;
     }
 
     private static List<Listing.Entry> expectedObjects(
         ModelBucket bucket, String prefix, String delimiter) {
       var entries = new ArrayList<Listing.Entry>();
-      bucket.keys.forEach(
-          (key, versions) -> {
-            var version = versions.getFirst();
-            if (version.isMarker || !key.startsWith(prefix)) {
-              return;
-            }
-            var commonPrefix = commonPrefix(key, prefix, delimiter);
-            if (commonPrefix.isPresent()) {
-              var entry = new Listing.Entry.CommonPrefix(commonPrefix.get());
-              if (!entries.contains(entry)) {
-                entries.add(entry);
-              }
-              return;
-            }
-            entries.add(
-                new Listing.Entry.Key(
-                    key,
-                    version.etag,
-                    version.length,
-                    version.modified,
-                    version.storageClass,
-                    version.owner,
-                    version.checksums));
-          });
+      bucket.keys.forEach((key, versions) -> {
+        var version = versions.getFirst();
+        if (version.isMarker || !key.startsWith(prefix)) {
+          return;
+        }
+        var commonPrefix = commonPrefix(key, prefix, delimiter);
+        if (commonPrefix.isPresent()) {
+          var entry = new Listing.Entry.CommonPrefix(commonPrefix.get());
+          if (!entries.contains(entry)) {
+            entries.add(entry);
+          }
+          return;
+        }
+        entries.add(
+            new Listing.Entry.Key(
+                key,
+                version.etag,
+                version.length,
+                version.modified,
+                version.storageClass,
+                version.owner,
+                version.checksums));
+      });
       return entries;
     }
 

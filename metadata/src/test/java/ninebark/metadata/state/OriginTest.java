@@ -106,19 +106,18 @@ class OriginTest {
               write(KEY);
               index.submit(rename);
             })
-        .forEach(
-            change -> {
-              setOrigin();
-              assertThat(missing()).containsExactly(KEY);
-              change.run();
-              boolean exists = exists();
+        .forEach(change -> {
+          setOrigin();
+          assertThat(missing()).containsExactly(KEY);
+          change.run();
+          boolean exists = exists();
 
-              assertThat(missing()).isEmpty();
-              assertThat(copy(KEY)).isEqualTo(new Reply.OutOfOrder());
-              assertThat(exists()).isEqualTo(exists);
+          assertThat(missing()).isEmpty();
+          assertThat(copy(KEY)).isEqualTo(new Reply.OutOfOrder());
+          assertThat(exists()).isEqualTo(exists);
 
-              clear();
-            });
+          clear();
+        });
   }
 
   /** Removes the origin and all objects. */

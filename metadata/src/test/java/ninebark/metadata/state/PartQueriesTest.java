@@ -132,9 +132,8 @@ class PartQueriesTest {
     var part = new ExtentReference.PartReference(content.contentId(), 1);
     var moves =
         IntStream.range(0, LARGEST_PART_EXTENTS)
-            .mapToObj(
-                at ->
-                    new Command.ExtentMove(part, List.of(extent(at)), List.of(extent(5_000 + at))))
+            .mapToObj(at ->
+                new Command.ExtentMove(part, List.of(extent(at)), List.of(extent(5_000 + at))))
             .toList();
     var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 

@@ -180,11 +180,10 @@ class PartitionCommandsTest {
     List.of(root, second, third).forEach(TestPartition::trim);
 
     assertThat(Stream.of(root, second, third))
-        .map(
-            partition ->
-                partition.query(new Query.ListFeeds(Optional.empty(), 9)).stream()
-                    .map(feed -> feed.bucket().id())
-                    .toList())
+        .map(partition ->
+            partition.query(new Query.ListFeeds(Optional.empty(), 9)).stream()
+                .map(feed -> feed.bucket().id())
+                .toList())
         .containsExactly(buckets, buckets.subList(1, 3), buckets.subList(2, 4));
   }
 

@@ -299,17 +299,16 @@ class VersionCostTest {
     for (int first = 1; first <= PartInfo.MAX_NUMBER; first += 1_000) {
       submitAll(
           IntStream.range(first, first + 1_000)
-              .mapToObj(
-                  number ->
-                      new Command.PutPart(
-                          BUCKET,
-                          key("large"),
-                          upload,
-                          number,
-                          new ETag("p"),
-                          5 << 20,
-                          List.of(),
-                          stripes(2)))
+              .mapToObj(number ->
+                  new Command.PutPart(
+                      BUCKET,
+                      key("large"),
+                      upload,
+                      number,
+                      new ETag("p"),
+                      5 << 20,
+                      List.of(),
+                      stripes(2)))
               .toList());
     }
     IntStream.rangeClosed(1, PartInfo.MAX_NUMBER)
@@ -370,18 +369,17 @@ class VersionCostTest {
     submit(put("from", stripes(1_280)));
     submitAll(
         IntStream.range(0, 1_000)
-            .mapToObj(
-                i ->
-                    new Command.PutAnnotation(
-                        BUCKET,
-                        key("from"),
-                        VersionSelector.CURRENT,
-                        "name-" + i,
-                        new ETag("a"),
-                        10,
-                        List.of(),
-                        new Content.Inline(new byte[10]),
-                        Precondition.NONE))
+            .mapToObj(i ->
+                new Command.PutAnnotation(
+                    BUCKET,
+                    key("from"),
+                    VersionSelector.CURRENT,
+                    "name-" + i,
+                    new ETag("a"),
+                    10,
+                    List.of(),
+                    new Content.Inline(new byte[10]),
+                    Precondition.NONE))
             .toList());
 
     var renamed =

@@ -188,12 +188,11 @@ class VersionOrderTest {
 
     void compare() {
       assertThat(bucket.versions())
-          .map(
-              listed ->
-                  new Version(
-                      listed.id(),
-                      listed.lastModified(),
-                      listed.object().flatMap(_ -> read(listed.id()))))
+          .map(listed ->
+              new Version(
+                  listed.id(),
+                  listed.lastModified(),
+                  listed.object().flatMap(_ -> read(listed.id()))))
           .isEqualTo(versions);
       for (var id : FOREIGN_IDS) {
         assertThat(read(id)).isEqualTo(find(id).flatMap(Version::content));

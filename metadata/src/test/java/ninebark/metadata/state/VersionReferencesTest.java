@@ -128,10 +128,8 @@ class VersionReferencesTest {
   void pages_of_a_large_object_have_each_row_once_and_the_next_version_begins_at_its_start() {
     var parts =
         Stream.generate(() -> bucket.extent(1 << 20))
-            .map(
-                extent ->
-                    new Content.Striped(
-                        Collections.nCopies(HugeObject.LARGEST_PART_EXTENTS, extent)))
+            .map(extent ->
+                new Content.Striped(Collections.nCopies(HugeObject.LARGEST_PART_EXTENTS, extent)))
             .limit(8)
             .toList();
     bucket.putParts("large", parts);

@@ -111,10 +111,8 @@ class WorkBudgetTest {
   }
 
   private List<Command.PutObject> puts(int count, int extentCount) {
-    return Stream.generate(
-            () ->
-                new NewObject(
-                    ETAG, 9, "STANDARD", OWNER, List.of(), List.of(), stripes(extentCount)))
+    return Stream.generate(() ->
+            new NewObject(ETAG, 9, "STANDARD", OWNER, List.of(), List.of(), stripes(extentCount)))
         .map(object -> new Command.PutObject(BUCKET, KEY, object, Precondition.NONE))
         .limit(count)
         .toList();
@@ -164,17 +162,16 @@ class WorkBudgetTest {
     var extents = Collections.nCopies(EXTENTS_PER_PART, GarbageQueue.extentsOf(content).getFirst());
     submitAll(
         IntStream.rangeClosed(1, count)
-            .mapToObj(
-                number ->
-                    new Command.PutPart(
-                        BUCKET,
-                        KEY,
-                        UPLOAD,
-                        number,
-                        ETAG,
-                        5L << 30,
-                        List.of(),
-                        new Content.Striped(extents)))
+            .mapToObj(number ->
+                new Command.PutPart(
+                    BUCKET,
+                    KEY,
+                    UPLOAD,
+                    number,
+                    ETAG,
+                    5L << 30,
+                    List.of(),
+                    new Content.Striped(extents)))
             .toList());
   }
 

@@ -103,14 +103,12 @@ record LedgerWalk(List<Section> sections) {
       threads.finish();
     }
     var left = new ArrayList<>(sections);
-    pages.forEach(
-        (at, page) -> {
-          var before = sections.get(at);
-          left.set(
-              at,
-              new Section(Optional.of(page.last()), before.last, before.tally.plus(page.tally())));
-          suspects.addAll(page.suspects());
-        });
+    pages.forEach((at, page) -> {
+      var before = sections.get(at);
+      left.set(
+          at, new Section(Optional.of(page.last()), before.last, before.tally.plus(page.tally())));
+      suspects.addAll(page.suspects());
+    });
     var tally = new CheckTally();
     while (!left.isEmpty() && left.getFirst().isDone()) {
       tally = tally.plus(left.removeFirst().tally);

@@ -189,12 +189,11 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
     this.clock = clock;
     lookup = new ShardLookup(map, disks);
     loop = new BackgroundLoop("redundancy verification", Cost.PER_PASS, INTERVAL, this::runOnce);
-    loop.reportBacklog(
-        () ->
-            incompleteSince.values().stream()
-                .min(Instant::compareTo)
-                .map(oldest -> Backlog.since(oldest, clock.instant(), ALLOWED_TIME))
-                .orElse(Backlog.NONE));
+    loop.reportBacklog(() ->
+        incompleteSince.values().stream()
+            .min(Instant::compareTo)
+            .map(oldest -> Backlog.since(oldest, clock.instant(), ALLOWED_TIME))
+            .orElse(Backlog.NONE));
   }
 
   public void start() {
@@ -217,17 +216,16 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
                 : List.<Candidate>of();
         if (!next.isEmpty()) {
           runningCount++;
-          threads.start(
-              () -> {
-                try {
-                  new Pass(next).run();
-                } catch (IOException failed) {
-                  // The other groups go on.
-                  failure.set(failed);
-                } finally {
-                  ended.release();
-                }
-              });
+          threads.start(() -> {
+            try {
+              new Pass(next).run();
+            } catch (IOException failed) {
+              // The other groups go on.
+              failure.set(failed);
+            } finally {
+              ended.release();
+            }
+          });
         } else if (runningCount == 0) {
           break;
         } else if (ended.tryAcquire(INTERVAL.toNanos(), TimeUnit.NANOSECONDS)) {
@@ -279,10 +277,9 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
             .toList();
     var first =
         waiting.stream()
-            .filter(
-                each ->
-                    nanos.getAsLong() - retryNanos.getOrDefault(each.group.id(), Long.MIN_VALUE / 2)
-                        >= 0)
+            .filter(each ->
+                nanos.getAsLong() - retryNanos.getOrDefault(each.group.id(), Long.MIN_VALUE / 2)
+                    >= 0)
             .min(Comparator.comparingInt(each -> redundancy(now, each.group)));
     var chosen = new ArrayList<>(first.stream().toList());
     if (first.isPresent() && !first.get().rebuilt().isEmpty()) {
@@ -367,21 +364,20 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
       group
           .missing()
           .gaps()
-          .forEach(
-              (shards, number) -> {
-                var gap = new Gap(group.id(), shards);
-                known.add(gap);
-                var report =
-                    reports.compute(
-                        gap,
-                        (_, before) ->
-                            before != null && before.number == number
-                                ? before
-                                : new Report(number, seenNanos));
-                if (seenNanos - report.seenNanos >= MissingShardReports.EXPIRY.toNanos()) {
-                  expired.add(gap);
-                }
-              });
+          .forEach((shards, number) -> {
+            var gap = new Gap(group.id(), shards);
+            known.add(gap);
+            var report =
+                reports.compute(
+                    gap,
+                    (_, before) ->
+                        before != null && before.number == number
+                            ? before
+                            : new Report(number, seenNanos));
+            if (seenNanos - report.seenNanos >= MissingShardReports.EXPIRY.toNanos()) {
+              expired.add(gap);
+            }
+          });
     }
     reports.keySet().retainAll(known);
     return expired;
@@ -429,12 +425,10 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
       return !rebuilt.isEmpty()
           && now.group(group.id())
               .map(current -> new Candidate(now, current, verifiable(now, current), Set.of()))
-              .filter(
-                  current ->
-                      current.group.missing().unverified().equals(group.missing().unverified()))
-              .filter(
-                  current ->
-                      current.rebuilt().equals(rebuilt) && needed.minus(current.needed()).isEmpty())
+              .filter(current ->
+                  current.group.missing().unverified().equals(group.missing().unverified()))
+              .filter(current ->
+                  current.rebuilt().equals(rebuilt) && needed.minus(current.needed()).isEmpty())
               .isEmpty();
     }
 
@@ -798,11 +792,10 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   private boolean isReadable(PlacementGroup group, GroupWalk.Listed seen) throws IOException {
     return lookup
         .label(group, seen.stripe(), seen.held())
-        .filter(
-            label ->
-                seen.held().size()
-                    >= Math.min(
-                        group.scheme().k(), Math.ceilDiv(label.stripeLength(), label.shardBytes())))
+        .filter(label ->
+            seen.held().size()
+                >= Math.min(
+                    group.scheme().k(), Math.ceilDiv(label.stripeLength(), label.shardBytes())))
         .isPresent();
   }
 

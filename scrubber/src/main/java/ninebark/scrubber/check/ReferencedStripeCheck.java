@@ -237,12 +237,11 @@ record ReferencedStripeCheck(
     var blobs =
         lost.stream()
             .map(LostStripe::extent)
-            .filter(
-                extent ->
-                    switch (extent.location()) {
-                      case Extent.OwnStripe _, Extent.Remote _ -> false;
-                      case Extent.InPack _ -> true;
-                    })
+            .filter(extent ->
+                switch (extent.location()) {
+                  case Extent.OwnStripe _, Extent.Remote _ -> false;
+                  case Extent.InPack _ -> true;
+                })
             .collect(Collectors.toSet());
     if (blobs.isEmpty()) {
       return lost;
@@ -265,13 +264,12 @@ record ReferencedStripeCheck(
           });
     }
     return lost.stream()
-        .map(
-            each ->
-                new LostStripe(
-                    each.extent(),
-                    each.reference(),
-                    each.owner(),
-                    Optional.ofNullable(names.get(each.extent()))))
+        .map(each ->
+            new LostStripe(
+                each.extent(),
+                each.reference(),
+                each.owner(),
+                Optional.ofNullable(names.get(each.extent()))))
         .toList();
   }
 

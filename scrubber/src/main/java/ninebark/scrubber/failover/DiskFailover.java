@@ -173,10 +173,8 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
       var offline = offlineSinceNanos.keySet();
       away.stream()
           .filter(isPlanned)
-          .filter(
-              disk ->
-                  together.contains(disk)
-                      || !FailedDisks.isNeededNow(now, disk, offline, isPlanned))
+          .filter(disk ->
+              together.contains(disk) || !FailedDisks.isNeededNow(now, disk, offline, isPlanned))
           .forEach(expected::add);
     }
     // Such disks return one after the other, and the last ones must not be overdue at that moment.

@@ -190,12 +190,11 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
     var results = move(shardMoves);
     loggedReasons.removeIf(
         reason -> !results.containsValue(new ShardMover.TurnResult.Blocked(reason)));
-    results.forEach(
-        (move, found) -> {
-          if (isComplete(move, found)) {
-            completed.add(move);
-          }
-        });
+    results.forEach((move, found) -> {
+      if (isComplete(move, found)) {
+        completed.add(move);
+      }
+    });
     if (!completed.isEmpty()) {
       change(current -> ended(current, completed));
       // The same move may begin again, and then waits again.
@@ -210,13 +209,12 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
     var before = map.get();
     var next = Relocation.nextWithinSpace(before, this::statusOf, atOnce);
     if (next.isPresent()) {
-      change(
-          current ->
-              (current.epoch() == before.epoch()
-                      ? next
-                      : Relocation.nextWithinSpace(current, this::statusOf, atOnce))
-                  .<Relocation.Result>map(Relocation.Result.Planned::new)
-                  .orElseGet(() -> new Relocation.Result.Refused("there is nothing to move")));
+      change(current ->
+          (current.epoch() == before.epoch()
+                  ? next
+                  : Relocation.nextWithinSpace(current, this::statusOf, atOnce))
+              .<Relocation.Result>map(Relocation.Result.Planned::new)
+              .orElseGet(() -> new Relocation.Result.Refused("there is nothing to move")));
     }
   }
 

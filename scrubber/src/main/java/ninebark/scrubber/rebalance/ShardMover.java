@@ -204,16 +204,15 @@ final class ShardMover {
     var failures = new ConcurrentLinkedQueue<IOException>();
     List<Runnable> work = new ArrayList<>();
     for (var shard : some) {
-      work.add(
-          () -> {
-            try {
-              if (isMoved(shard, from, to)) {
-                present.add(shard.key());
-              }
-            } catch (IOException failure) {
-              failures.add(failure);
-            }
-          });
+      work.add(() -> {
+        try {
+          if (isMoved(shard, from, to)) {
+            present.add(shard.key());
+          }
+        } catch (IOException failure) {
+          failures.add(failure);
+        }
+      });
     }
     ParallelTasks.VIRTUAL.all(work);
     if (Thread.interrupted()) {

@@ -221,11 +221,10 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
     boolean isBalanced = pass.ends(movedInPass);
     movedInPass = 0;
     if (isBalanced && isTrimmed()) {
-      map.change(
-          current ->
-              current.balancing() && Relocation.isComplete(current)
-                  ? Relocation.setBalancing(current, false)
-                  : new Relocation.Result.Refused("there is more to balance"));
+      map.change(current ->
+          current.balancing() && Relocation.isComplete(current)
+              ? Relocation.setBalancing(current, false)
+              : new Relocation.Result.Refused("there is more to balance"));
       passLimit = Double.POSITIVE_INFINITY;
       dueSince = Optional.empty();
       LOG.info("disks are balanced; {} stripes were moved since the start", movedStripes());
@@ -406,15 +405,13 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       }
       var asked = moves.stream().map(move -> move.was.stripe()).toList();
       var shared = new HashSet<>(index.query(new Query.FindSharedStripes(asked)));
-      moves.removeIf(
-          move -> {
-            boolean stays = shared.contains(move.was.stripe());
-            if (stays) {
-              balancing.move(
-                  move.was.withStripe(move.to.id(), move.was.stripe()), move.was.group());
-            }
-            return stays;
-          });
+      moves.removeIf(move -> {
+        boolean stays = shared.contains(move.was.stripe());
+        if (stays) {
+          balancing.move(move.was.withStripe(move.to.id(), move.was.stripe()), move.was.group());
+        }
+        return stays;
+      });
     }
 
     /** Moves stripes at once. */
@@ -422,14 +419,13 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       var failed = new AtomicReference<IOException>();
       List<Runnable> work = new ArrayList<>();
       for (var move : moves) {
-        work.add(
-            () -> {
-              try {
-                take(move);
-              } catch (IOException failure) {
-                failed.set(failure);
-              }
-            });
+        work.add(() -> {
+          try {
+            take(move);
+          } catch (IOException failure) {
+            failed.set(failure);
+          }
+        });
       }
       ParallelTasks.VIRTUAL.all(work);
       if (Thread.interrupted()) {

@@ -97,15 +97,14 @@ final class BatchRepair {
     var witness = order.stream().skip(listed.dataCount()).findFirst();
     witness.ifPresent(shard -> chosen.put(shard, holders.get(shard)));
     return plan.targets().stream()
-        .mapToObj(
-            shard ->
-                new LostShard(
-                    stripe.shard(shard),
-                    plan.group().disks().get(shard),
-                    scheme,
-                    listed.shardBytes(),
-                    chosen,
-                    witness))
+        .mapToObj(shard ->
+            new LostShard(
+                stripe.shard(shard),
+                plan.group().disks().get(shard),
+                scheme,
+                listed.shardBytes(),
+                chosen,
+                witness))
         .toList();
   }
 

@@ -38,14 +38,13 @@ final class NetworkFaultDetector {
   List<DiskId> observe(Map<DiskId, Boolean> isOffline, Set<DiskId> failed, long nowNanos) {
     List<DiskId> returned = new ArrayList<>();
     since.keySet().removeIf(disk -> !isOffline.containsKey(disk));
-    isOffline.forEach(
-        (disk, offline) -> {
-          if (offline) {
-            since.putIfAbsent(disk, nowNanos);
-          } else if (since.remove(disk) != null) {
-            returned.add(disk);
-          }
-        });
+    isOffline.forEach((disk, offline) -> {
+      if (offline) {
+        since.putIfAbsent(disk, nowNanos);
+      } else if (since.remove(disk) != null) {
+        returned.add(disk);
+      }
+    });
     var awaited =
         since.keySet().stream().filter(disk -> !failed.contains(disk)).map(since::get).toList();
     long recent =

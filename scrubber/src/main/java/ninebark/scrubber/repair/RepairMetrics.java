@@ -74,11 +74,10 @@ final class RepairMetrics {
 
   private static double count(Repairer.Status status, int remainingRedundancy) {
     return status.openByRemainingRedundancy().entrySet().stream()
-        .filter(
-            entry ->
-                remainingRedundancy == MAX_REDUNDANCY
-                    ? entry.getKey() >= remainingRedundancy
-                    : entry.getKey() == remainingRedundancy)
+        .filter(entry ->
+            remainingRedundancy == MAX_REDUNDANCY
+                ? entry.getKey() >= remainingRedundancy
+                : entry.getKey() == remainingRedundancy)
         .mapToInt(Map.Entry::getValue)
         .sum();
   }

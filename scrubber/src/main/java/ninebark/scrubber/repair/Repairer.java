@@ -187,11 +187,10 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     schedule = new RepairSchedule(config);
     rebuilds = new RebuildMeter(config.busySharePercent());
     metrics = new RepairMetrics(meters, this);
-    rounds.reportBacklog(
-        () ->
-            oldestDue
-                .map(since -> Backlog.since(since, clock.instant(), ALLOWED_DELAY))
-                .orElse(Backlog.NONE));
+    rounds.reportBacklog(() ->
+        oldestDue
+            .map(since -> Backlog.since(since, clock.instant(), ALLOWED_DELAY))
+            .orElse(Backlog.NONE));
     worker =
         Thread.ofVirtual()
             .name("repair")
@@ -247,11 +246,10 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
 
   /** Returns the stripes with damaged shards that are not repaired yet. */
   public List<StripeLoss> damage() {
-    return locked(
-        () -> {
-          damaged.removeIf(stripe -> schedule.pending(stripe).isEmpty());
-          return damaged.stream().flatMap(stripe -> schedule.pending(stripe).stream()).toList();
-        });
+    return locked(() -> {
+      damaged.removeIf(stripe -> schedule.pending(stripe).isEmpty());
+      return damaged.stream().flatMap(stripe -> schedule.pending(stripe).stream()).toList();
+    });
   }
 
   @Override
@@ -281,18 +279,17 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
 
   public Status status() {
     var now = now();
-    return locked(
-        () ->
-            new Status(
-                Map.copyOf(schedule.countByRemainingRedundancy()),
-                schedule.runningCount(),
-                schedule.losses().stream().map(StripeLoss::since).min(Instant::compareTo),
-                schedule.offlineCount(),
-                schedule.failedDiskCount(now),
-                schedule.isNetworkEvent(now),
-                (long) metrics.made.count(),
-                (long) metrics.readBytes.count(),
-                (long) metrics.writtenBytes.count()));
+    return locked(() ->
+        new Status(
+            Map.copyOf(schedule.countByRemainingRedundancy()),
+            schedule.runningCount(),
+            schedule.losses().stream().map(StripeLoss::since).min(Instant::compareTo),
+            schedule.offlineCount(),
+            schedule.failedDiskCount(now),
+            schedule.isNetworkEvent(now),
+            (long) metrics.made.count(),
+            (long) metrics.readBytes.count(),
+            (long) metrics.writtenBytes.count()));
   }
 
   public RepairConfig config() {
@@ -391,23 +388,21 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
 
     tally
         .take(noneRuns, System.nanoTime())
-        .ifPresent(
-            work ->
-                LOG.info(
-                    "repaired {} shards, {} bytes from {} bytes read; {} stripes wait",
-                    work.repairedCount(),
-                    work.writtenBytes(),
-                    work.readBytes(),
-                    status().openByRemainingRedundancy().values().stream()
-                        .mapToInt(count -> count)
-                        .sum()));
+        .ifPresent(work ->
+            LOG.info(
+                "repaired {} shards, {} bytes from {} bytes read; {} stripes wait",
+                work.repairedCount(),
+                work.writtenBytes(),
+                work.readBytes(),
+                status().openByRemainingRedundancy().values().stream()
+                    .mapToInt(count -> count)
+                    .sum()));
   }
 
   private boolean isIdle() {
-    return locked(
-        () ->
-            schedule.runningCount() == 0
-                && System.nanoTime() - lastRepairNanos >= IDLE_DELAY.toNanos());
+    return locked(() ->
+        schedule.runningCount() == 0
+            && System.nanoTime() - lastRepairNanos >= IDLE_DELAY.toNanos());
   }
 
   private void pause(Duration most) throws InterruptedException {
@@ -487,14 +482,13 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
         .mapToObj(plan.group().disks()::get)
         .findFirst()
         .flatMap(map.get()::location)
-        .ifPresent(
-            target ->
-                rebuilds.add(
-                    target.drive().deviceClass(),
-                    work.writtenBytes() / work.repairedCount(),
-                    now - took.toNanos(),
-                    now,
-                    locked(schedule::pausedNanos)));
+        .ifPresent(target ->
+            rebuilds.add(
+                target.drive().deviceClass(),
+                work.writtenBytes() / work.repairedCount(),
+                now - took.toNanos(),
+                now,
+                locked(schedule::pausedNanos)));
   }
 
   private void note(PlannedRepair plan, RepairOutcome outcome, Duration took) {
@@ -522,11 +516,10 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
         }
         attempted
             .problem()
-            .ifPresent(
-                why -> {
-                  metrics.failed.increment();
-                  LOG.warn("stripe {} is still incomplete: {}", plan.loss().stripe(), why);
-                });
+            .ifPresent(why -> {
+              metrics.failed.increment();
+              LOG.warn("stripe {} is still incomplete: {}", plan.loss().stripe(), why);
+            });
       }
     }
   }

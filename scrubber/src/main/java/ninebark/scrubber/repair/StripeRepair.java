@@ -408,10 +408,9 @@ final class StripeRepair {
           }
           result
               .faults()
-              .forEach(
-                  (source, fault) ->
-                      results.put(
-                          source, failed(task.sources().get(source), source, fault.exception())));
+              .forEach((source, fault) ->
+                  results.put(
+                      source, failed(task.sources().get(source), source, fault.exception())));
           return Optional.empty();
         }
       }
@@ -430,13 +429,11 @@ final class StripeRepair {
     private ShardSet usable(ShardLabel label) {
       return ShardSet.of(
           stored(label).minus(distrusted).stream()
-              .filter(
-                  shard ->
-                      results.containsKey(shard)
-                          ? results.get(shard) == Found.READ
-                          : !plan.loss().shards().contains(shard)
-                              && group.disksOf(shard).stream()
-                                  .anyMatch(StripeRepair.this::isOnline))
+              .filter(shard ->
+                  results.containsKey(shard)
+                      ? results.get(shard) == Found.READ
+                      : !plan.loss().shards().contains(shard)
+                          && group.disksOf(shard).stream().anyMatch(StripeRepair.this::isOnline))
               .toArray());
     }
 

@@ -86,11 +86,10 @@ final class ParityCheck {
     var now = map.get();
     var due =
         shards.stream()
-            .filter(
-                shard ->
-                    now.group(shard.key().group())
-                        .filter(group -> isDue(shard.key(), group.scheme(), pass))
-                        .isPresent())
+            .filter(shard ->
+                now.group(shard.key().group())
+                    .filter(group -> isDue(shard.key(), group.scheme(), pass))
+                    .isPresent())
             .toList();
     if (due.isEmpty()) {
       return Duration.ZERO;
@@ -100,11 +99,10 @@ final class ParityCheck {
     tasks
         .run(disk, new DiskTask.CountDataShards(due.stream().map(StoredShard::key).toList()))
         .counts()
-        .forEach(
-            (at, count) -> {
-              var group = now.group(due.get(at).key().group()).orElseThrow();
-              comparisons.add(new Comparison(group, due.get(at), count));
-            });
+        .forEach((at, count) -> {
+          var group = now.group(due.get(at).key().group()).orElseThrow();
+          comparisons.add(new Comparison(group, due.get(at), count));
+        });
     var took = Duration.ZERO;
     // During a move or a handoff, a shard that its own disk lacks may be on a second or third one.
     for (int place = 0; place < PlacementGroup.MAX_DISKS_OF_SHARD; place++) {

@@ -59,11 +59,10 @@ public final class ScrubControl {
 
   /** Ends a pause and requests a pass at once. */
   void start() {
-    change(
-        () -> {
-          pausedUntil = Optional.empty();
-          starts++;
-        });
+    change(() -> {
+      pausedUntil = Optional.empty();
+      starts++;
+    });
   }
 
   /** Returns how many passes were requested. */

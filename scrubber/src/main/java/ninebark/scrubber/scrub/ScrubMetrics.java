@@ -61,19 +61,18 @@ final class ScrubMetrics {
               one ->
                   one.progress()
                       .ended()
-                      .orElseGet(
-                          () ->
-                              ScrubRate.finish(
-                                  one.progress(),
-                                  one.heldBytes(),
-                                  Math.max(
-                                      one.bytesPerSecond(),
-                                      ScrubRate.floor(
-                                          one.progress(),
-                                          one.heldBytes(),
-                                          one.interval(),
-                                          clock.instant())),
-                                  clock.instant()))
+                      .orElseGet(() ->
+                          ScrubRate.finish(
+                              one.progress(),
+                              one.heldBytes(),
+                              Math.max(
+                                  one.bytesPerSecond(),
+                                  ScrubRate.floor(
+                                      one.progress(),
+                                      one.heldBytes(),
+                                      one.interval(),
+                                      clock.instant())),
+                              clock.instant()))
                       .getEpochSecond())
           .description("End of this pass, estimated while it runs")
           .baseUnit("seconds")

@@ -72,10 +72,8 @@ public final class SharedScrubState {
   void saveProgress(Map<String, List<ScrubProgress>> byNode) throws IOException {
     Map<String, String> wanted = new TreeMap<>();
     rows.keySet().forEach(name -> wanted.put(name, ""));
-    byNode.forEach(
-        (node, disks) ->
-            wanted.put(
-                PROGRESS + node, ReportFormat.encode(PROGRESS_CODEC, new NodeProgress(disks))));
+    byNode.forEach((node, disks) ->
+        wanted.put(PROGRESS + node, ReportFormat.encode(PROGRESS_CODEC, new NodeProgress(disks))));
     wanted.entrySet().removeAll(rows.entrySet());
     for (var names :
         wanted.keySet().stream().gather(Gatherers.windowFixed(ROWS_AT_ONCE)).toList()) {

@@ -78,11 +78,10 @@ public final class PendingDamage {
     private OfGroup minus(OfGroup checked, ShardSet positions) {
       return new OfGroup(
           listed.stream()
-              .flatMap(
-                  loss ->
-                      checked.listed.contains(loss)
-                          ? loss.without(positions).stream()
-                          : Stream.of(loss))
+              .flatMap(loss ->
+                  checked.listed.contains(loss)
+                      ? loss.without(positions).stream()
+                      : Stream.of(loss))
               .toList(),
           unlistedCount == checked.unlistedCount
               ? unlisted.minus(checked.unlisted.common(positions))

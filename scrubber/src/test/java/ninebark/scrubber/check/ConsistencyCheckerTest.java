@@ -79,11 +79,10 @@ class ConsistencyCheckerTest {
     assertThat(store.checker.finishPass().tally().get(Count.MISSING_SHARDS)).isEqualTo(1);
     assertThat(store.losses)
         .singleElement()
-        .satisfies(
-            loss -> {
-              assertThat(loss.stripe()).isEqualTo(hurt.key());
-              assertThat(loss.unreadable()).isEqualTo(ShardSet.of(shard));
-            });
+        .satisfies(loss -> {
+          assertThat(loss.stripe()).isEqualTo(hurt.key());
+          assertThat(loss.unreadable()).isEqualTo(ShardSet.of(shard));
+        });
   }
 
   @Test
@@ -280,11 +279,10 @@ class ConsistencyCheckerTest {
     assertThat(store.checker.finishPass().tally().get(Count.LOST_STRIPES)).isEqualTo(1);
     assertThat(store.checker.status().lost())
         .singleElement()
-        .satisfies(
-            lost -> {
-              assertThat(lost.extent()).isEqualTo(SimulatedStore.extent(stripe));
-              assertThat(lost.owner()).isEmpty();
-            });
+        .satisfies(lost -> {
+          assertThat(lost.extent()).isEqualTo(SimulatedStore.extent(stripe));
+          assertThat(lost.owner()).isEmpty();
+        });
     store.delete("key");
     store.collectGarbage(10);
     assertThat(store.checker.finishPass().tally().get(Count.LOST_STRIPES)).isZero();

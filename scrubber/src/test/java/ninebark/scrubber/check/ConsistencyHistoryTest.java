@@ -115,39 +115,37 @@ class ConsistencyHistoryTest {
     /** Loses a shard, but never so many of a stripe that it becomes unreadable. */
     private void loseShard() {
       any()
-          .ifPresent(
-              stripe -> {
-                var right = store.cluster.intactShards(stripe);
-                int implied = SimulatedStore.SCHEME.n() - stripe.shards().size();
-                if (right.size() + implied > SimulatedStore.SCHEME.k()) {
-                  var key = stripe.key().shard(right.get(store.random.nextInt(right.size())));
-                  store.cluster.assignedDisk(key).lose(key);
-                }
-              });
+          .ifPresent(stripe -> {
+            var right = store.cluster.intactShards(stripe);
+            int implied = SimulatedStore.SCHEME.n() - stripe.shards().size();
+            if (right.size() + implied > SimulatedStore.SCHEME.k()) {
+              var key = stripe.key().shard(right.get(store.random.nextInt(right.size())));
+              store.cluster.assignedDisk(key).lose(key);
+            }
+          });
     }
 
     /** Copies or moves a shard to a wrong disk. */
     private void misplaceShard() {
       any()
-          .ifPresent(
-              stripe -> {
-                var right = store.cluster.intactShards(stripe);
-                if (right.isEmpty()) {
-                  return;
-                }
-                int shard = right.get(store.random.nextInt(right.size()));
-                var key = stripe.key().shard(shard);
-                var disks = List.copyOf(store.cluster.disks.values());
-                var other = disks.get(store.random.nextInt(disks.size()));
-                if (other != store.cluster.assignedDisk(key)) {
-                  other.put(MemoryCluster.label(stripe, shard), stripe.shards().get(shard));
-                  int implied = SimulatedStore.SCHEME.n() - stripe.shards().size();
-                  if (right.size() + implied > SimulatedStore.SCHEME.k()
-                      && store.random.nextBoolean()) {
-                    store.cluster.assignedDisk(key).lose(key);
-                  }
-                }
-              });
+          .ifPresent(stripe -> {
+            var right = store.cluster.intactShards(stripe);
+            if (right.isEmpty()) {
+              return;
+            }
+            int shard = right.get(store.random.nextInt(right.size()));
+            var key = stripe.key().shard(shard);
+            var disks = List.copyOf(store.cluster.disks.values());
+            var other = disks.get(store.random.nextInt(disks.size()));
+            if (other != store.cluster.assignedDisk(key)) {
+              other.put(MemoryCluster.label(stripe, shard), stripe.shards().get(shard));
+              int implied = SimulatedStore.SCHEME.n() - stripe.shards().size();
+              if (right.size() + implied > SimulatedStore.SCHEME.k()
+                  && store.random.nextBoolean()) {
+                store.cluster.assignedDisk(key).lose(key);
+              }
+            }
+          });
     }
 
     private void moveDisk() {

@@ -89,63 +89,61 @@ class FailedCallsTest {
 
   @Test
   void a_consistency_check_erases_nothing_that_is_needed_and_reports_no_false_loss() {
-    FailingCalls.sweep(
-        calls -> {
-          var store = new SimulatedStore(1);
-          var intact = put(store, "intact", 0, 0);
-          var weak = put(store, "weak", 0, N - K);
-          var misplaced = put(store, "misplaced", 1, 0);
-          misplace(store, misplaced);
-          var _ = write(store, 1);
-          store.eraseUnreferenced();
-          var uncommitted = write(store, 2);
-          store.open(calls);
+    FailingCalls.sweep(calls -> {
+      var store = new SimulatedStore(1);
+      var intact = put(store, "intact", 0, 0);
+      var weak = put(store, "weak", 0, N - K);
+      var misplaced = put(store, "misplaced", 1, 0);
+      misplace(store, misplaced);
+      var _ = write(store, 1);
+      store.eraseUnreferenced();
+      var uncommitted = write(store, 2);
+      store.open(calls);
 
-          runPass(store);
+      runPass(store);
 
-          assertThat(store.checker.status().lostCount()).isZero();
-          assertThat(List.of(intact, weak, misplaced, uncommitted))
-              .map(stripe -> copiesOfShards(store, stripe))
-              .containsExactly((long) N, (long) K, (long) N, (long) N);
-          assertThat(store.losses)
-              .noneMatch(loss -> loss.stripe().equals(intact.key()))
-              .filteredOn(loss -> loss.stripe().equals(weak.key()))
-              .allMatch(loss -> loss.shards().minus(ShardSet.range(0, N - K)).isEmpty());
+      assertThat(store.checker.status().lostCount()).isZero();
+      assertThat(List.of(intact, weak, misplaced, uncommitted))
+          .map(stripe -> copiesOfShards(store, stripe))
+          .containsExactly((long) N, (long) K, (long) N, (long) N);
+      assertThat(store.losses)
+          .noneMatch(loss -> loss.stripe().equals(intact.key()))
+          .filteredOn(loss -> loss.stripe().equals(weak.key()))
+          .allMatch(loss -> loss.shards().minus(ShardSet.range(0, N - K)).isEmpty());
 
-          calls.heal();
-          assertThat(store.put("late", List.of(uncommitted))).isTrue();
-          runPass(store);
-          runPass(store);
-          store.repair();
-          store.checkAllIsReferencedAndComplete();
-        });
+      calls.heal();
+      assertThat(store.put("late", List.of(uncommitted))).isTrue();
+      runPass(store);
+      runPass(store);
+      store.repair();
+      store.checkAllIsReferencedAndComplete();
+    });
   }
 
   @Test
   void a_consistency_check_never_calls_a_lost_stripe_intact_and_tells_other_gateways() {
-    FailingCalls.sweep(
-        calls -> {
-          var store = new SimulatedStore(1);
-          var _ = put(store, "lost", 0, N - K + 1);
-          store.open(calls);
+    FailingCalls.sweep(calls -> {
+      var store = new SimulatedStore(1);
+      var _ = put(store, "lost", 0, N - K + 1);
+      store.open(calls);
 
-          runPass(store);
-          calls.heal();
-          if (store.checker.status().finished().isEmpty()) {
-            runPass(store);
-          }
+      runPass(store);
+      calls.heal();
+      if (store.checker.status().finished().isEmpty()) {
+        runPass(store);
+      }
 
-          var result = store.checker.status().finished().orElseThrow().tally();
-          assertThat(
-                  result.get(CheckTally.Count.LOST_STRIPES)
-                      + result.get(CheckTally.Count.UNVERIFIED_STRIPES))
-              .as("the stripes that are lost or could not be checked: %s", result)
-              .isPositive();
+      var result = store.checker.status().finished().orElseThrow().tally();
+      assertThat(
+              result.get(CheckTally.Count.LOST_STRIPES)
+                  + result.get(CheckTally.Count.UNVERIFIED_STRIPES))
+          .as("the stripes that are lost or could not be checked: %s", result)
+          .isPositive();
 
-          var _ = store.checker.runOnce();
-          store.openElsewhere();
-          assertThat(store.checker.status().finished().orElseThrow().tally()).isEqualTo(result);
-        });
+      var _ = store.checker.runOnce();
+      store.openElsewhere();
+      assertThat(store.checker.status().finished().orElseThrow().tally()).isEqualTo(result);
+    });
   }
 
   /** Loses a stripe beside intact stripes, and checks until it is the only work that is left. */
@@ -289,13 +287,12 @@ class FailedCallsTest {
     var map = new CurrentClusterMap(index, store.publishedMap());
     var nanos = new AtomicLong();
     var repairs =
-        new ReportedLosses(
-            loss -> {
-              store.losses.add(loss);
-              if (isRepairing) {
-                store.repair();
-              }
-            });
+        new ReportedLosses(loss -> {
+          store.losses.add(loss);
+          if (isRepairing) {
+            store.repair();
+          }
+        });
     var verifier =
         new RedundancyVerifier(
             map,
@@ -334,10 +331,9 @@ class FailedCallsTest {
     var emptied = List.of(store.cluster.assignedDisk(stripe.shard(0)).id());
     var map = new CurrentClusterMap(store.index, store.cluster.map);
     var _ =
-        map.change(
-            now ->
-                new Relocation.Result.Planned(
-                    now.withGroups(ShardVerification.unverified(now.groups(), emptied))));
+        map.change(now ->
+            new Relocation.Result.Planned(
+                now.withGroups(ShardVerification.unverified(now.groups(), emptied))));
     var _ = failRequests(store, N);
 
     try (var verifier =
@@ -362,16 +358,14 @@ class FailedCallsTest {
 
   @Test
   void missing_shards_of_an_object_are_a_loss_whatever_the_index_fails_to_answer() {
-    FailingCalls.sweep(
-        calls -> {
-          var store = new SimulatedStore(1);
-          var stripe = put(store, "key", 0, 1);
-          store.eraseUnreferenced();
+    FailingCalls.sweep(calls -> {
+      var store = new SimulatedStore(1);
+      var stripe = put(store, "key", 0, 1);
+      store.eraseUnreferenced();
 
-          var references = new StripeReferenceLookup(calls.of(Index.class, store.index));
+      var references = new StripeReferenceLookup(calls.of(Index.class, store.index));
 
-          assertThat(references.judgeMissingShards(stripe.key()))
-              .isEqualTo(MissingShardVerdict.LOSS);
-        });
+      assertThat(references.judgeMissingShards(stripe.key())).isEqualTo(MissingShardVerdict.LOSS);
+    });
   }
 }

@@ -169,13 +169,11 @@ class LossHistoryTest {
       int implied = SimulatedStore.SCHEME.n() - stripe.shards().size();
       long left =
           stripe.shards().entrySet().stream()
-              .filter(
-                  shard ->
-                      store.cluster.disks.values().stream()
-                          .filter(disk -> disk != without)
-                          .flatMap(
-                              disk -> disk.content(stripe.key().shard(shard.getKey())).stream())
-                          .anyMatch(bytes -> Arrays.equals(bytes, shard.getValue())))
+              .filter(shard ->
+                  store.cluster.disks.values().stream()
+                      .filter(disk -> disk != without)
+                      .flatMap(disk -> disk.content(stripe.key().shard(shard.getKey())).stream())
+                      .anyMatch(bytes -> Arrays.equals(bytes, shard.getValue())))
               .count();
       return left + implied >= SimulatedStore.SCHEME.k();
     }
@@ -209,12 +207,11 @@ class LossHistoryTest {
       int implied = SimulatedStore.SCHEME.n() - stripe.shards().size();
       long found =
           stripe.shards().keySet().stream()
-              .filter(
-                  shard ->
-                      group.disksOf(shard).stream()
-                          .map(store.cluster.disks::get)
-                          .filter(disk -> disk.state() != DiskState.OFFLINE)
-                          .anyMatch(disk -> disk.content(stripe.key().shard(shard)).isPresent()))
+              .filter(shard ->
+                  group.disksOf(shard).stream()
+                      .map(store.cluster.disks::get)
+                      .filter(disk -> disk.state() != DiskState.OFFLINE)
+                      .anyMatch(disk -> disk.content(stripe.key().shard(shard)).isPresent()))
               .count();
       return found + implied >= SimulatedStore.SCHEME.k();
     }

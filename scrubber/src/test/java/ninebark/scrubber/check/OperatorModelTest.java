@@ -358,9 +358,8 @@ class OperatorModelTest {
       var lost = missing;
       var stripe = cluster.write(group.id().value(), now.toEpochMilli(), stored, 64, random);
       lost.stream()
-          .forEach(
-              shard ->
-                  cluster.assignedDisk(stripe.key().shard(shard)).lose(stripe.key().shard(shard)));
+          .forEach(shard ->
+              cluster.assignedDisk(stripe.key().shard(shard)).lose(stripe.key().shard(shard)));
       if (!lost.isEmpty()) {
         gateway.missingShards.report(group.id(), lost);
         gateway.losses.add(new StripeLoss(stripe.key(), lost, ShardSet.EMPTY, now));
@@ -530,10 +529,8 @@ class OperatorModelTest {
         var group = map.groups().get(stripe.key().group().value());
         long left =
             stripe.shards().keySet().stream()
-                .filter(
-                    shard ->
-                        cluster.disks.values().stream()
-                            .anyMatch(disk -> isRight(disk, stripe, shard)))
+                .filter(shard ->
+                    cluster.disks.values().stream().anyMatch(disk -> isRight(disk, stripe, shard)))
                 .count();
         assertThat(left)
             .as("%s of %s has enough shards", stripe.key(), group)

@@ -41,12 +41,11 @@ class RedundancyVerifierTest {
     store.cluster.assignedDisk(key).lose(key);
     var requested = new ArrayList<ShardSet>();
     var repairs =
-        new ReportedLosses(
-            loss -> {
-              requested.add(loss.shards());
-              store.losses.add(loss);
-              store.repair();
-            });
+        new ReportedLosses(loss -> {
+          requested.add(loss.shards());
+          store.losses.add(loss);
+          store.repair();
+        });
     verifyShardZero(store, key.group(), repairs, () -> nanos);
     return requested;
   }
@@ -148,10 +147,9 @@ class RedundancyVerifierTest {
     var emptied = List.of(store.cluster.assignedDisk(stripe.shard(rebuilt)).id());
     var map = new CurrentClusterMap(store.index, store.cluster.map);
     var _ =
-        map.change(
-            now ->
-                new Relocation.Result.Planned(
-                    now.withGroups(ShardVerification.unverified(now.groups(), emptied))));
+        map.change(now ->
+            new Relocation.Result.Planned(
+                now.withGroups(ShardVerification.unverified(now.groups(), emptied))));
     var verifier =
         new RedundancyVerifier(
             map,

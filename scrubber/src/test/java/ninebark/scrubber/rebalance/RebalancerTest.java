@@ -110,18 +110,16 @@ class RebalancerTest {
       var group = map.get().groups().get(stripe.key().group().value());
       stripe
           .shards()
-          .forEach(
-              (shard, bytes) ->
-                  assertThat(group.disksOf(shard))
-                      .as(stripe.key().shard(shard).toString())
-                      .anyMatch(
-                          place ->
-                              cluster
-                                  .disks
-                                  .get(place)
-                                  .content(stripe.key().shard(shard))
-                                  .filter(now -> Arrays.equals(now, bytes))
-                                  .isPresent()));
+          .forEach((shard, bytes) ->
+              assertThat(group.disksOf(shard))
+                  .as(stripe.key().shard(shard).toString())
+                  .anyMatch(place ->
+                      cluster
+                          .disks
+                          .get(place)
+                          .content(stripe.key().shard(shard))
+                          .filter(now -> Arrays.equals(now, bytes))
+                          .isPresent()));
     }
   }
 

@@ -45,23 +45,21 @@ class ShardMoverTest {
 
   @Test
   void whichever_call_fails_a_shard_leaves_its_disk_only_when_the_target_has_it() {
-    FailingCalls.sweep(
-        calls -> {
-          var move = new Move();
-          var mover = move.mover(calls.disksOf(move.cluster::disk));
+    FailingCalls.sweep(calls -> {
+      var move = new Move();
+      var mover = move.mover(calls.disksOf(move.cluster::disk));
 
-          var result = mover.move(move.move, () -> true);
+      var result = mover.move(move.move, () -> true);
 
-          assertThat(move.keys).allMatch(key -> move.from.holds(key) || move.isOnTarget(key));
-          assertThat(result).isNotEqualTo(new ShardMover.TurnResult.Empty());
+      assertThat(move.keys).allMatch(key -> move.from.holds(key) || move.isOnTarget(key));
+      assertThat(result).isNotEqualTo(new ShardMover.TurnResult.Empty());
 
-          calls.heal();
-          var _ = mover.move(move.move, () -> true);
-          assertThat(mover.move(move.move, () -> true))
-              .isEqualTo(new ShardMover.TurnResult.Empty());
-          assertThat(move.keys).allMatch(move::isOnTarget).noneMatch(move.from::holds);
-          assertThat(move.losses).isEmpty();
-        });
+      calls.heal();
+      var _ = mover.move(move.move, () -> true);
+      assertThat(mover.move(move.move, () -> true)).isEqualTo(new ShardMover.TurnResult.Empty());
+      assertThat(move.keys).allMatch(move::isOnTarget).noneMatch(move.from::holds);
+      assertThat(move.losses).isEmpty();
+    });
   }
 
   @Test

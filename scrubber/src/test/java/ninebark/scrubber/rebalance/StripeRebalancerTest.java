@@ -147,10 +147,9 @@ class StripeRebalancerTest {
       groups.add(new PlacementGroup(new GroupId(i), SCHEME, blobs.subList(0, SCHEME.n())));
     }
     var grown = cluster.map.withGroups(groups);
-    map.change(
-        now ->
-            new Relocation.Result.Planned(
-                now.next(now.disks(), grown.groups(), now.draining(), true, now.failed())));
+    map.change(now ->
+        new Relocation.Result.Planned(
+            now.next(now.disks(), grown.groups(), now.draining(), true, now.failed())));
     var rebalancer =
         new Rebalancer(
             map,
@@ -200,26 +199,24 @@ class StripeRebalancerTest {
 
   /** Checks that the assigned disks hold every shard of every object as it was written. */
   private void checkObjects() {
-    objects.forEach(
-        (key, stripes) -> {
-          var extents = extents(key);
-          for (int i = 0; i < stripes.size(); i++) {
-            var extent = extents.get(i);
-            var group = map.get().groups().get(extent.group().value());
-            stripes
-                .get(i)
-                .shards()
-                .forEach(
-                    (shard, bytes) ->
-                        assertThat(
-                                cluster
-                                    .disks
-                                    .get(group.disks().get(shard))
-                                    .content(new ShardKey(group.id(), extent.stripe(), shard)))
-                            .as("shard %s of %s of %s", shard, extent, key)
-                            .hasValue(bytes));
-          }
-        });
+    objects.forEach((key, stripes) -> {
+      var extents = extents(key);
+      for (int i = 0; i < stripes.size(); i++) {
+        var extent = extents.get(i);
+        var group = map.get().groups().get(extent.group().value());
+        stripes
+            .get(i)
+            .shards()
+            .forEach((shard, bytes) ->
+                assertThat(
+                        cluster
+                            .disks
+                            .get(group.disks().get(shard))
+                            .content(new ShardKey(group.id(), extent.stripe(), shard)))
+                    .as("shard %s of %s of %s", shard, extent, key)
+                    .hasValue(bytes));
+      }
+    });
   }
 
   /** Returns the use of the emptiest disk divided by that of the fullest. */
@@ -277,10 +274,9 @@ class StripeRebalancerTest {
     var groups = new ArrayList<>(map.get().groups());
     groups.add(new PlacementGroup(new GroupId(16), SCHEME, groups.getLast().disks()));
     try {
-      map.change(
-          now ->
-              new Relocation.Result.Planned(
-                  now.next(now.disks(), groups, now.draining(), true, now.failed())));
+      map.change(now ->
+          new Relocation.Result.Planned(
+              now.next(now.disks(), groups, now.draining(), true, now.failed())));
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }

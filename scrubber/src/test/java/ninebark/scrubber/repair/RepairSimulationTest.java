@@ -228,9 +228,8 @@ class RepairSimulationTest {
           restart();
           return;
         }
-        forged.removeIf(
-            key ->
-                cluster.intactShards(cluster.stripes.get(StripeKey.of(key))).contains(key.shard()));
+        forged.removeIf(key ->
+            cluster.intactShards(cluster.stripes.get(StripeKey.of(key))).contains(key.shard()));
       }
     }
 

@@ -112,10 +112,9 @@ class ParityCheckTest {
     cluster.assignedDisk(stripe.shard(0)).forge(stripe.shard(0), 9);
     parity =
         parityCheck(
-            cluster.tasksFailing(
-                (disk, task) ->
-                    task instanceof DiskTask.Sign
-                        && disk.equals(cluster.assignedDisk(stripe.shard(1)).id())));
+            cluster.tasksFailing((disk, task) ->
+                task instanceof DiskTask.Sign
+                    && disk.equals(cluster.assignedDisk(stripe.shard(1)).id())));
     var expected = new StripeLoss(stripe, ShardSet.EMPTY, ShardSet.of(0), now);
 
     pass();

@@ -26,20 +26,19 @@ public final class ParallelKeys implements AutoCloseable {
   /** Starts the work for a key, after waiting until that is allowed. */
   public void start(Work work) throws IOException, InterruptedException {
     free.acquire();
-    threads.execute(
-        () -> {
-          try {
-            work.run();
-          } catch (InterruptedException stopped) {
-            // Otherwise the caller would take unfinished work for done.
-            failure.compareAndSet(null, new InterruptedIOException("stopped"));
-            Thread.currentThread().interrupt();
-          } catch (IOException | RuntimeException | Error unexpected) {
-            failure.compareAndSet(null, unexpected);
-          } finally {
-            free.release();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        work.run();
+      } catch (InterruptedException stopped) {
+        // Otherwise the caller would take unfinished work for done.
+        failure.compareAndSet(null, new InterruptedIOException("stopped"));
+        Thread.currentThread().interrupt();
+      } catch (IOException | RuntimeException | Error unexpected) {
+        failure.compareAndSet(null, unexpected);
+      } finally {
+        free.release();
+      }
+    });
     throwFailure();
   }
 

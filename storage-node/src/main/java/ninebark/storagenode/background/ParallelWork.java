@@ -38,18 +38,17 @@ public final class ParallelWork implements AutoCloseable {
       return;
     }
     Interruptibly.await(() -> free.acquire(), "interrupted while waiting for other work");
-    threads.execute(
-        () -> {
-          try {
-            if (failure.get() == null) {
-              piece.run();
-            }
-          } catch (IOException | RuntimeException | Error cause) {
-            failure.compareAndSet(null, cause);
-          } finally {
-            free.release();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        if (failure.get() == null) {
+          piece.run();
+        }
+      } catch (IOException | RuntimeException | Error cause) {
+        failure.compareAndSet(null, cause);
+      } finally {
+        free.release();
+      }
+    });
   }
 
   /**

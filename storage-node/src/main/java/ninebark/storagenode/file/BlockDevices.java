@@ -101,10 +101,9 @@ record BlockDevices(Path system, Function<Path, Optional<Hardware>> ofFile) {
     }
     var name = real(system.resolve(source.substring(1))).orElse(Path.of(source)).getFileName();
     return all()
-        .filter(
-            device ->
-                device.endsWith(name)
-                    || text(device.resolve("dm/name")).equals(Optional.of(name.toString())))
+        .filter(device ->
+            device.endsWith(name)
+                || text(device.resolve("dm/name")).equals(Optional.of(name.toString())))
         .findFirst();
   }
 

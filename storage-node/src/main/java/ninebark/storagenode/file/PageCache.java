@@ -22,13 +22,12 @@ public final class PageCache {
   /** Drops a file from the page cache, so that the next read asks the drive. Linux only. */
   public static void evict(Path file) {
     CachedFile.open(file)
-        .ifPresent(
-            cached -> {
-              try (cached) {
-                // The length 0 means the whole file.
-                cached.evict(0, 0);
-              }
-            });
+        .ifPresent(cached -> {
+          try (cached) {
+            // The length 0 means the whole file.
+            cached.evict(0, 0);
+          }
+        });
   }
 
   /** Found by name at run time, because the option belongs to the JDK and not to the Java API. */

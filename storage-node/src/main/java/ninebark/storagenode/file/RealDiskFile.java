@@ -49,15 +49,14 @@ final class RealDiskFile implements DiskFile {
 
   @Override
   public int read(ByteBuffer into, long position) throws IOException {
-    return file.use(
-        channel -> {
-          // The head of a file is read once, at the start of the store, which must not wait for
-          // more.
-          if (position > 0) {
-            file.openForCachedReads();
-          }
-          return read(channel, into, position);
-        });
+    return file.use(channel -> {
+      // The head of a file is read once, at the start of the store, which must not wait for
+      // more.
+      if (position > 0) {
+        file.openForCachedReads();
+      }
+      return read(channel, into, position);
+    });
   }
 
   @Override
@@ -111,20 +110,18 @@ final class RealDiskFile implements DiskFile {
 
   @Override
   public void readAhead(long from, long to) throws IOException {
-    file.use(
-        channel -> {
-          file.readAhead(from, to);
-          return channel;
-        });
+    file.use(channel -> {
+      file.readAhead(from, to);
+      return channel;
+    });
   }
 
   @Override
   public void evict(long from, long to) throws IOException {
-    file.use(
-        channel -> {
-          file.evict(from, to);
-          return channel;
-        });
+    file.use(channel -> {
+      file.evict(from, to);
+      return channel;
+    });
   }
 
   private static int read(FileChannel channel, ByteBuffer into, long position) throws IOException {
@@ -139,11 +136,10 @@ final class RealDiskFile implements DiskFile {
 
   @Override
   public void write(List<ByteBuffer> from, long position) throws IOException {
-    file.use(
-        channel -> {
-          write(channel, from, position);
-          return from;
-        });
+    file.use(channel -> {
+      write(channel, from, position);
+      return from;
+    });
   }
 
   private void write(FileChannel channel, List<ByteBuffer> from, long position) throws IOException {
@@ -250,11 +246,10 @@ final class RealDiskFile implements DiskFile {
 
   @Override
   public void force() throws IOException {
-    file.use(
-        channel -> {
-          channel.force(false);
-          return channel;
-        });
+    file.use(channel -> {
+      channel.force(false);
+      return channel;
+    });
   }
 
   @Override

@@ -77,15 +77,14 @@ public final class StalledDevices {
           Thread.ofPlatform()
               .daemon()
               .name("device-probe")
-              .start(
-                  () -> {
-                    try (var _ = DriveUse.begin(folder.toRealPath())) {
-                      probe(folder);
-                    } catch (IOException fault) {
-                      // A device that reports errors responds.
-                      LOG.debug("{}: cannot be written", folder, fault);
-                    }
-                  });
+              .start(() -> {
+                try (var _ = DriveUse.begin(folder.toRealPath())) {
+                  probe(folder);
+                } catch (IOException fault) {
+                  // A device that reports errors responds.
+                  LOG.debug("{}: cannot be written", folder, fault);
+                }
+              });
     }
 
     Duration age() {

@@ -273,10 +273,9 @@ public final class ClusterMapChange {
     for (var group : groups) {
       group
           .moving()
-          .ifPresent(
-              move ->
-                  possibleGroups.add(
-                      group.withoutMove().withMove(move.shard(), move.from()).withoutMove()));
+          .ifPresent(move ->
+              possibleGroups.add(
+                  group.withoutMove().withMove(move.shard(), move.from()).withoutMove()));
     }
     return FaultTolerance.of(possibleGroups, map.domains());
   }

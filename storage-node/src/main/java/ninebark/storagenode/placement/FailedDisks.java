@@ -110,15 +110,14 @@ public final class FailedDisks {
     map.disks().stream()
         .filter(disk -> !map.failed().contains(disk.disk()))
         .collect(Collectors.groupingBy(DiskLocation::az))
-        .forEach(
-            (az, disks) -> {
-              if (disks.size() > 1
-                  && disks.stream().allMatch(disk -> offline.contains(disk.disk()))
-                  && disks.stream().map(DiskLocation::node).distinct().count() == 1
-                  && isNeeded(map, az)) {
-                disks.forEach(disk -> awaited.add(disk.disk()));
-              }
-            });
+        .forEach((az, disks) -> {
+          if (disks.size() > 1
+              && disks.stream().allMatch(disk -> offline.contains(disk.disk()))
+              && disks.stream().map(DiskLocation::node).distinct().count() == 1
+              && isNeeded(map, az)) {
+            disks.forEach(disk -> awaited.add(disk.disk()));
+          }
+        });
     var others = new HashSet<>(offline);
     others.removeAll(awaited);
     return mayReturnTogether(map, others, eventPercent) ? Set.copyOf(offline) : awaited;
@@ -166,10 +165,9 @@ public final class FailedDisks {
     return map.groups().stream()
         .map(PlacementGroup::scheme)
         .distinct()
-        .anyMatch(
-            scheme ->
-                others.values().stream().mapToInt(disks -> Math.min(disks, scheme.m())).sum()
-                    < scheme.n());
+        .anyMatch(scheme ->
+            others.values().stream().mapToInt(disks -> Math.min(disks, scheme.m())).sum()
+                < scheme.n());
   }
 
   /** Returns the AZs all of whose disks are marked failed, in the order of their names. */

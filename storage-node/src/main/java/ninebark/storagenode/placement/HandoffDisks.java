@@ -165,11 +165,10 @@ public final class HandoffDisks {
       var candidates =
           map.disks().stream()
               .filter(location -> withData.contains(location.deviceClass()))
-              .filter(
-                  location ->
-                      usable.test(location.disk())
-                          && !offline.test(location.disk())
-                          && Relocation.isAssignable(map, location.disk()))
+              .filter(location ->
+                  usable.test(location.disk())
+                      && !offline.test(location.disk())
+                      && Relocation.isAssignable(map, location.disk()))
               .toList();
       loads = new DiskLoads(domains, groups, candidates);
       for (var group : groups) {

@@ -151,10 +151,9 @@ final class MovePlanner {
         .boxed()
         .flatMap(shard -> targets(group, shard, reachable(group.scheme())).stream())
         .filter(target -> GroupSpread.BY_PROGRESS.compare(target.spread, now) > 0)
-        .filter(
-            target ->
-                target.spread.gap() < now.gap()
-                    || disks.cost(target.to) <= MAX_OVERLOAD * disks.cost(target.from))
+        .filter(target ->
+            target.spread.gap() < now.gap()
+                || disks.cost(target.to) <= MAX_OVERLOAD * disks.cost(target.from))
         .filter(target -> room.isEmpty() || room.get().fits(target.to.disk(), group.scheme()))
         .filter(this::mayFollow)
         .min(

@@ -76,13 +76,12 @@ final class Replacements {
     usable = map.disks().stream().filter(disk -> usableIds.contains(disk.disk())).toList();
     map.disks().stream()
         .collect(Collectors.groupingBy(DiskLocation::node))
-        .forEach(
-            (node, disks) -> {
-              if (disks.size() > 1
-                  && disks.stream().allMatch(disk -> map.failed().contains(disk.disk()))) {
-                lostNodes.add(node);
-              }
-            });
+        .forEach((node, disks) -> {
+          if (disks.size() > 1
+              && disks.stream().allMatch(disk -> map.failed().contains(disk.disk()))) {
+            lostNodes.add(node);
+          }
+        });
     goals = lostNodes.isEmpty() ? new SpreadGoals(map) : SpreadGoals.afterLossOfMachines(map);
   }
 
@@ -171,12 +170,11 @@ final class Replacements {
         .ifPresent(found::add);
     var goal = goals.of(group);
     return found.stream()
-        .map(
-            to ->
-                new Target(
-                    to,
-                    GroupSpread.toward(goal, map, GroupSpread.places(map, group, shard, to.disk())),
-                    others.stream().filter(other -> other.az().equals(to.az())).count()))
+        .map(to ->
+            new Target(
+                to,
+                GroupSpread.toward(goal, map, GroupSpread.places(map, group, shard, to.disk())),
+                others.stream().filter(other -> other.az().equals(to.az())).count()))
         .toList();
   }
 
@@ -184,12 +182,11 @@ final class Replacements {
     loads(scheme).add(disk, 1);
     Optional.ofNullable(loadsWithRoom.get(scheme)).ifPresent(disks -> disks.add(disk, 1));
     room.promise(disk.disk(), scheme);
-    loadsWithRoom.forEach(
-        (other, disks) -> {
-          if (!hasRoom(disk, other)) {
-            disks.exclude(disk);
-          }
-        });
+    loadsWithRoom.forEach((other, disks) -> {
+      if (!hasRoom(disk, other)) {
+        disks.exclude(disk);
+      }
+    });
   }
 
   private DiskLoads loads(Scheme scheme) {

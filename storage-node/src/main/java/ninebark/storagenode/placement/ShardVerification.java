@@ -33,16 +33,15 @@ public final class ShardVerification {
       List<PlacementGroup> groups, Collection<DiskId> disks) {
     var chosen = new HashSet<>(disks);
     return groups.stream()
-        .map(
-            group -> {
-              var positions = ShardSet.EMPTY;
-              for (int shard = 0; shard < group.disks().size(); shard++) {
-                if (group.disksOf(shard).stream().anyMatch(chosen::contains)) {
-                  positions = positions.with(shard);
-                }
-              }
-              return group.withMissing(group.missing().withUnverified(positions));
-            })
+        .map(group -> {
+          var positions = ShardSet.EMPTY;
+          for (int shard = 0; shard < group.disks().size(); shard++) {
+            if (group.disksOf(shard).stream().anyMatch(chosen::contains)) {
+              positions = positions.with(shard);
+            }
+          }
+          return group.withMissing(group.missing().withUnverified(positions));
+        })
         .toList();
   }
 

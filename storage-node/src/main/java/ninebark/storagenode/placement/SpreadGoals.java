@@ -84,12 +84,11 @@ public final class SpreadGoals {
     return keptPart.apply(
         codes
             .protection(scheme)
-            .or(
-                () ->
-                    map.groups(StripeKind.of(scheme)).stream()
-                        .map(this::reached)
-                        .reduce(Protection::and)
-                        .map(weakest -> weakest.withAzs(1)))
+            .or(() ->
+                map.groups(StripeKind.of(scheme)).stream()
+                    .map(this::reached)
+                    .reduce(Protection::and)
+                    .map(weakest -> weakest.withAzs(1)))
             .orElse(Protection.none(scheme)));
   }
 
@@ -185,10 +184,9 @@ public final class SpreadGoals {
             goal.survivedCount(Level.AZ) >= demand.azCount()
                 && goal.limit(Level.AZ).most() <= demand.mostInAz();
     var isEnough =
-        isEnoughForAzs.and(
-            goal ->
-                goal.survivedCount(Level.RACK) >= demand.rackCount()
-                    && goal.survivedCount(Level.MACHINE) >= demand.machineCount());
+        isEnoughForAzs.and(goal ->
+            goal.survivedCount(Level.RACK) >= demand.rackCount()
+                && goal.survivedCount(Level.MACHINE) >= demand.machineCount());
     return Optional.of(SpreadGoal.none(demand.scheme()))
         .filter(room::fits)
         .map(none -> tightened(none, capacity.distinctLevels(), room))

@@ -124,16 +124,14 @@ public final class StripeBalancing {
     for (var similar : Relocation.similarGroups(map)) {
       var peers =
           similar.stream()
-              .map(
-                  group ->
-                      new Group(
-                          group,
-                          group.disks().stream().map(disks::get).toList(),
-                          group.isStable()
-                              && group.disks().stream()
-                                  .allMatch(
-                                      disk ->
-                                          usable.test(disk) && Relocation.isAssignable(map, disk))))
+              .map(group ->
+                  new Group(
+                      group,
+                      group.disks().stream().map(disks::get).toList(),
+                      group.isStable()
+                          && group.disks().stream()
+                              .allMatch(
+                                  disk -> usable.test(disk) && Relocation.isAssignable(map, disk))))
               .toList();
       peers.forEach(group -> group.peers = peers);
       peers.forEach(group -> groups.put(group.group.id(), group));

@@ -176,11 +176,10 @@ public final class ClassPlanner {
           : forGoal(name, byFolders);
     }
     var isApart =
-        fits.and(
-            scheme ->
-                sample(new StripeKind(scheme, deviceClass, Optional.empty()))
-                        instanceof Placement.Result.Placed(_, var sample)
-                    && sample.drives() == scheme.m());
+        fits.and(scheme ->
+            sample(new StripeKind(scheme, deviceClass, Optional.empty()))
+                    instanceof Placement.Result.Placed(_, var sample)
+                && sample.drives() == scheme.m());
     var byDrives =
         new SchemeChoice(wholeDrives(tree), config, isCluster, needsSpare, parity, isApart);
     if (tree.dividesSingleDrives()
@@ -205,11 +204,10 @@ public final class ClassPlanner {
     return Stream.of(forGoal(name, byFolders), byFolders.usual())
         .filter(isPlaced)
         .findFirst()
-        .orElseGet(
-            () ->
-                sharesDrivesAlready() && !tree.dividesSingleDrives()
-                    ? forGoal(name, byFolders)
-                    : wanted);
+        .orElseGet(() ->
+            sharesDrivesAlready() && !tree.dividesSingleDrives()
+                ? forGoal(name, byFolders)
+                : wanted);
   }
 
   /** On mixed device classes, narrow groups would make the store look as if it used only one. */
@@ -312,24 +310,22 @@ public final class ClassPlanner {
   /** Owners add drives when a store is full, so that must not switch it to much narrower codes. */
   private boolean sharesDrivesAlready() {
     return map.activeGroups().stream()
-        .anyMatch(
-            group ->
-                StripeSpread.complete(group, map.domains()).holders().size() < group.scheme().n());
+        .anyMatch(group ->
+            StripeSpread.complete(group, map.domains()).holders().size() < group.scheme().n());
   }
 
   /** Returns one disk for each drive, with the size of the whole drive. */
   private static List<DiskLocation> wholeDrives(FailureDomains tree) {
     return tree.oneFolderPerDrive().stream()
-        .map(
-            disk ->
-                disk.withDrive(
-                    new Drive(
-                        "",
-                        "",
-                        "",
-                        "",
-                        disk.drive().deviceClass(),
-                        tree.drive(disk.disk()).capacityBytes())))
+        .map(disk ->
+            disk.withDrive(
+                new Drive(
+                    "",
+                    "",
+                    "",
+                    "",
+                    disk.drive().deviceClass(),
+                    tree.drive(disk.disk()).capacityBytes())))
         .toList();
   }
 
@@ -376,14 +372,10 @@ public final class ClassPlanner {
       shortfall = FaultTolerance.of(map.groups(kind), map.domains()).shortfall(demand);
     }
     var own = requirement(storageClass, kind.scheme());
-    return shortfall.map(
-        reason ->
-            "%s, which must survive the failure of %s and %s, is not possible with these disks: %s"
-                .formatted(
-                    kind,
-                    Amounts.count(own.disks(), "disk"),
-                    Amounts.count(own.azs(), "AZ"),
-                    reason));
+    return shortfall.map(reason ->
+        "%s, which must survive the failure of %s and %s, is not possible with these disks: %s"
+            .formatted(
+                kind, Amounts.count(own.disks(), "disk"), Amounts.count(own.azs(), "AZ"), reason));
   }
 
   /**
@@ -391,12 +383,11 @@ public final class ClassPlanner {
    * Equal machines begin as one, so for them the demand is a goal and no condition.
    */
   public PlannerConfig attainable() {
-    return config.withoutAzDemand(
-        name -> {
-          var kinds = kinds(name);
-          return Stream.of(kinds.upload, kinds.longTerm)
-              .anyMatch(kind -> refusal(config.classes().get(name), kind).isPresent());
-        });
+    return config.withoutAzDemand(name -> {
+      var kinds = kinds(name);
+      return Stream.of(kinds.upload, kinds.longTerm)
+          .anyMatch(kind -> refusal(config.classes().get(name), kind).isPresent());
+    });
   }
 
   /** Places the groups for a kind of stripes that the disks can provide, unless it has some. */

@@ -75,11 +75,10 @@ public final class DeviceClasses {
     boolean isMislabelled =
         !present.isEmpty()
             && present.stream()
-                .allMatch(
-                    disk ->
-                        disk.deviceClass().equals(flash)
-                            && disk.drive().deviceClass() == DeviceClass.HDD
-                            && configured(config, name -> isMatch(disk, name)).isEmpty());
+                .allMatch(disk ->
+                    disk.deviceClass().equals(flash)
+                        && disk.drive().deviceClass() == DeviceClass.HDD
+                        && configured(config, name -> isMatch(disk, name)).isEmpty());
     return label(
         joining.stream().map(disk -> isMislabelled ? disk.withDeviceClass(flash) : disk).toList(),
         config);
@@ -149,11 +148,9 @@ public final class DeviceClasses {
     long minAzs = Math.min(MIN_AZS, azCount(map.disks()));
     var hdd = Optional.of(DeviceClass.HDD.label());
     return byClass.keySet().stream()
-        .filter(
-            label ->
-                label.equals(original)
-                    || (byClass.get(label).size() >= minDisks
-                        && azCount(byClass.get(label)) >= minAzs))
+        .filter(label ->
+            label.equals(original)
+                || (byClass.get(label).size() >= minDisks && azCount(byClass.get(label)) >= minAzs))
         .max(
             Comparator.comparing((Optional<String> label) -> isArchive && label.equals(hdd))
                 .thenComparingLong(label -> capacityBytes(byClass.get(label)))

@@ -46,21 +46,19 @@ public record DurabilityConfig(
     if (replacementTime.isNegative()) {
       throw new IllegalArgumentException("replacement-time: expected 0 s or more");
     }
-    goalNines.forEach(
-        (name, nines) -> {
-          if (!(nines > 0) || nines > 20) {
-            throw new IllegalArgumentException(
-                "goal-nines." + name + ": found " + nines + ", expected more than 0 to 20");
-          }
-        });
-    parity.forEach(
-        (name, count) -> {
-          if (count < 1 || count > StorageClassConfig.MAX_M) {
-            throw new IllegalArgumentException(
-                "parity.%s: found %d, expected 1 to %d"
-                    .formatted(name, count, StorageClassConfig.MAX_M));
-          }
-        });
+    goalNines.forEach((name, nines) -> {
+      if (!(nines > 0) || nines > 20) {
+        throw new IllegalArgumentException(
+            "goal-nines." + name + ": found " + nines + ", expected more than 0 to 20");
+      }
+    });
+    parity.forEach((name, count) -> {
+      if (count < 1 || count > StorageClassConfig.MAX_M) {
+        throw new IllegalArgumentException(
+            "parity.%s: found %d, expected 1 to %d"
+                .formatted(name, count, StorageClassConfig.MAX_M));
+      }
+    });
     goalNines = Map.copyOf(goalNines);
     parity = Map.copyOf(parity);
   }

@@ -178,11 +178,8 @@ public final class SchemeChoice {
         followsDesign && usual.upload().equals(PREFERRED_UPLOAD) && nines(usual) >= goalNines;
     return CANDIDATES.stream()
         .filter(scheme -> scheme.n() <= disks.size() && overhead(scheme) >= leastOverhead)
-        .flatMap(
-            scheme ->
-                keepsUpload
-                    ? Stream.of(new Schemes(PREFERRED_UPLOAD, scheme))
-                    : withUploads(scheme))
+        .flatMap(scheme ->
+            keepsUpload ? Stream.of(new Schemes(PREFERRED_UPLOAD, scheme)) : withUploads(scheme))
         .filter(schemes -> nines(schemes) >= goalNines && arePossible(schemes))
         .findFirst()
         .or(() -> withMostParity(CANDIDATES.stream()))
@@ -213,11 +210,10 @@ public final class SchemeChoice {
     }
     var narrow =
         all(Math.min(2, longTerm.m()), longTerm.m())
-            .filter(
-                scheme ->
-                    scheme.n() <= MAX_UPLOAD_SHARDS
-                        && scheme.k() <= PREFERRED_UPLOAD.k()
-                        && overhead(scheme) <= 2);
+            .filter(scheme ->
+                scheme.n() <= MAX_UPLOAD_SHARDS
+                    && scheme.k() <= PREFERRED_UPLOAD.k()
+                    && overhead(scheme) <= 2);
     return Stream.concat(narrow, Stream.of(longTerm)).map(upload -> new Schemes(upload, longTerm));
   }
 

@@ -86,12 +86,11 @@ public record StorageClassConfig(
   public StorageClassConfig {
     scheme
         .filter(code -> code.k() > MAX_K || code.m() > MAX_M || code.m() < 1)
-        .ifPresent(
-            code -> {
-              throw new IllegalArgumentException(
-                  "scheme: found %s, expected 1 <= k <= %d and 1 <= m <= %d"
-                      .formatted(code, MAX_K, MAX_M));
-            });
+        .ifPresent(code -> {
+          throw new IllegalArgumentException(
+              "scheme: found %s, expected 1 <= k <= %d and 1 <= m <= %d"
+                  .formatted(code, MAX_K, MAX_M));
+        });
     if (survivesAzsCount < 0 || survivesDisksCount.filter(count -> count < 0).isPresent()) {
       throw new IllegalArgumentException(
           "survives-disks-count and survives-azs-count: expected 0 or more");

@@ -112,15 +112,12 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
         .shortage(stored)
         .filter(_ -> after.usableBytes() < before.usableBytes())
         .or(() -> after.lostClass(before))
-        .or(
-            () ->
-                after
-                    .lostProtection(before)
-                    .filter(_ -> !acceptsLessProtection)
-                    .map(
-                        loss ->
-                            loss
-                                + "; to change the codes nevertheless, add --accept-less-protection"))
+        .or(() ->
+            after
+                .lostProtection(before)
+                .filter(_ -> !acceptsLessProtection)
+                .map(loss ->
+                    loss + "; to change the codes nevertheless, add --accept-less-protection"))
         .<Relocation.Result>map(Relocation.Result.Refused::new)
         .orElse(
             new Relocation.Result.Planned(
@@ -374,11 +371,8 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
     return withProtections(
         map,
         protections(map).stream()
-            .map(
-                one ->
-                    combine
-                        .apply(one, reached.kept(one.scheme()))
-                        .withAzs(config.demandedAzCount()))
+            .map(one ->
+                combine.apply(one, reached.kept(one.scheme())).withAzs(config.demandedAzCount()))
             .toList());
   }
 
@@ -538,13 +532,12 @@ public record StorePlanner(PlannerConfig config, Kind kind) {
     return after
         .lostClass(before)
         .or(() -> end.shortage(stored))
-        .or(
-            () ->
-                after
-                    .lostProtection(before)
-                    .or(() -> end.lostProtection(before))
-                    .filter(_ -> !acceptsLessProtection)
-                    .map(loss -> loss + "; to drain nevertheless, add --accept-less-protection"))
+        .or(() ->
+            after
+                .lostProtection(before)
+                .or(() -> end.lostProtection(before))
+                .filter(_ -> !acceptsLessProtection)
+                .map(loss -> loss + "; to drain nevertheless, add --accept-less-protection"))
         .<Relocation.Result>map(Relocation.Result.Refused::new)
         .orElse(result);
   }

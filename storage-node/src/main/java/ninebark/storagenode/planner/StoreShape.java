@@ -42,13 +42,12 @@ public final class StoreShape {
     planner = new ClassPlanner(map, config);
     config
         .classes()
-        .forEach(
-            (name, one) -> {
-              var kinds = planner.kinds(name);
-              if (planner.refusal(one, kinds.upload()).isEmpty()) {
-                classes.put(name, kinds);
-              }
-            });
+        .forEach((name, one) -> {
+          var kinds = planner.kinds(name);
+          if (planner.refusal(one, kinds.upload()).isEmpty()) {
+            classes.put(name, kinds);
+          }
+        });
   }
 
   /** Returns the bytes of objects of the class STANDARD that the empty store holds. */
@@ -154,10 +153,9 @@ public final class StoreShape {
     return before.classes.keySet().stream()
         .filter(name -> !classes.containsKey(name))
         .findFirst()
-        .map(
-            name ->
-                "the remaining drives cannot provide the storage class %s; add drives, or change that class first"
-                    .formatted(name));
+        .map(name ->
+            "the remaining drives cannot provide the storage class %s; add drives, or change that class first"
+                .formatted(name));
   }
 
   /** Names failures that only the earlier shape survives. */
@@ -191,11 +189,10 @@ public final class StoreShape {
   private Optional<FaultTolerance> tolerance(StripeKind kind) {
     return planner
         .tolerance(kind)
-        .or(
-            () ->
-                Optional.of(map.groups(kind))
-                    .filter(groups -> !groups.isEmpty())
-                    .map(groups -> FaultTolerance.of(groups, map.domains())));
+        .or(() ->
+            Optional.of(map.groups(kind))
+                .filter(groups -> !groups.isEmpty())
+                .map(groups -> FaultTolerance.of(groups, map.domains())));
   }
 
   /** Returns true if some class survives the loss of an AZ. */

@@ -77,14 +77,13 @@ final class UnequalDrives {
     var isCandidate = isAllowed.and(one -> usesDrives(one));
     return Optional.of(usual)
         .filter(isCandidate)
-        .or(
-            () ->
-                possible()
-                    .map(this::withUploadCode)
-                    .filter(isCandidate)
-                    .max(
-                        Comparator.comparingDouble(nines)
-                            .thenComparingDouble(one -> bytes(one.longTerm()))));
+        .or(() ->
+            possible()
+                .map(this::withUploadCode)
+                .filter(isCandidate)
+                .max(
+                    Comparator.comparingDouble(nines)
+                        .thenComparingDouble(one -> bytes(one.longTerm()))));
   }
 
   private Stream<Scheme> possible() {

@@ -704,11 +704,10 @@ final class ContainerLog {
       long written = System.nanoTime();
       completions.forEach(completion -> completion.release(written));
       try {
-        metrics.fsync.recordCallable(
-            () -> {
-              target.file.force();
-              return true;
-            });
+        metrics.fsync.recordCallable(() -> {
+          target.file.force();
+          return true;
+        });
       } catch (Exception failure) {
         giveUp(target, new IOException(files.description() + ": fsync failed", failure));
         return;
@@ -844,10 +843,8 @@ final class ContainerLog {
   private Optional<DiskFullException> full(IOException failure) {
     files.reserve().note(failure);
     return Shortage.of(failure)
-        .map(
-            shortage ->
-                new DiskFullException(
-                    files.description() + ": " + shortage.description(), failure));
+        .map(shortage ->
+            new DiskFullException(files.description() + ": " + shortage.description(), failure));
   }
 
   /** Seals the open container; the next record opens a new container. */

@@ -142,25 +142,24 @@ final class DiskReader {
       throws IOException {
     var trace = Trace.current();
     long queued = System.nanoTime();
-    onReader(
-        () -> {
-          trace.add(StepKind.DISK_QUEUE, identity.disk(), queued);
-          var bytes = into.asByteBuffer();
-          attempt(
-              key,
-              (file, location) -> {
-                if (!isFromDrive && bytes.remaining() >= LONG_READ_BYTES) {
-                  readAheadBlocks(file, location, offset, bytes.remaining());
-                }
-                Source source =
-                    isFromDrive
-                        ? (target, at) -> device.readFromDrive(file, target, at)
-                        : cachedSource(file);
-                return read(source, location, header(source, location, key), offset, bytes);
-              });
-          metrics.readBytes.increment((double) into.byteSize());
-          return true;
-        });
+    onReader(() -> {
+      trace.add(StepKind.DISK_QUEUE, identity.disk(), queued);
+      var bytes = into.asByteBuffer();
+      attempt(
+          key,
+          (file, location) -> {
+            if (!isFromDrive && bytes.remaining() >= LONG_READ_BYTES) {
+              readAheadBlocks(file, location, offset, bytes.remaining());
+            }
+            Source source =
+                isFromDrive
+                    ? (target, at) -> device.readFromDrive(file, target, at)
+                    : cachedSource(file);
+            return read(source, location, header(source, location, key), offset, bytes);
+          });
+      metrics.readBytes.increment((double) into.byteSize());
+      return true;
+    });
   }
 
   /** Reads ahead the blocks of a range, and the header with their checksums if it is near. */
@@ -185,22 +184,21 @@ final class DiskReader {
       return;
     }
     try {
-      readers.execute(
-          () -> {
-            try {
-              var runs = runs(ranges);
-              if (loads) {
-                load(runs);
-              }
-              if (evicts) {
-                evict(window.advance(runs));
-              }
-            } catch (IOException _) {
-              // The reads that follow report the failure.
-            } finally {
-              waiting.release();
-            }
-          });
+      readers.execute(() -> {
+        try {
+          var runs = runs(ranges);
+          if (loads) {
+            load(runs);
+          }
+          if (evicts) {
+            evict(window.advance(runs));
+          }
+        } catch (IOException _) {
+          // The reads that follow report the failure.
+        } finally {
+          waiting.release();
+        }
+      });
     } catch (RejectedExecutionException _) {
       waiting.release();
     }
@@ -282,21 +280,20 @@ final class DiskReader {
     var trace = Trace.current();
     long queued = System.nanoTime();
     try {
-      readers.execute(
-          () -> {
-            Optional<IOException> failure = Optional.empty();
-            try {
-              trace.add(StepKind.DISK_QUEUE, identity.disk(), queued);
-              readUnchecked(key, offset, into, ahead);
-            } catch (IOException expected) {
-              failure = Optional.of(expected);
-            } catch (RuntimeException bug) {
-              failure = Optional.of(new IOException("internal error while reading a shard", bug));
-            } finally {
-              waiting.release();
-              onEnd.accept(failure);
-            }
-          });
+      readers.execute(() -> {
+        Optional<IOException> failure = Optional.empty();
+        try {
+          trace.add(StepKind.DISK_QUEUE, identity.disk(), queued);
+          readUnchecked(key, offset, into, ahead);
+        } catch (IOException expected) {
+          failure = Optional.of(expected);
+        } catch (RuntimeException bug) {
+          failure = Optional.of(new IOException("internal error while reading a shard", bug));
+        } finally {
+          waiting.release();
+          onEnd.accept(failure);
+        }
+      });
       return true;
     } catch (RejectedExecutionException _) {
       waiting.release();
@@ -337,12 +334,10 @@ final class DiskReader {
     }
     try {
       return log.file(location.get().position().container())
-          .map(
-              file ->
-                  (offset, into) ->
-                      readCached(file, location.get(), offset, into)
-                          && (fillCount == log.fillCount()
-                              || index.findCached(key).equals(location)));
+          .map(file ->
+              (offset, into) ->
+                  readCached(file, location.get(), offset, into)
+                      && (fillCount == log.fillCount() || index.findCached(key).equals(location)));
     } catch (IOException _) {
       // The ordinary read that follows reports the failure.
       return Optional.empty();

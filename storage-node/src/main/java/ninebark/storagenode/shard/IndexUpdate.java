@@ -90,9 +90,8 @@ final class IndexUpdate {
       rows.put(change.getKey(), Optional.of(change.getValue().appliedTo(before)));
     }
     index.apply(new ShardIndex.Change(shards, rows, Optional.of(position)));
-    changes.forEach(
-        (number, change) ->
-            containers.update(number, rows.get(number).orElseThrow(), change.erasedOffsets));
+    changes.forEach((number, change) ->
+        containers.update(number, rows.get(number).orElseThrow(), change.erasedOffsets));
   }
 
   private void becomeGarbage(ShardLocation location) {

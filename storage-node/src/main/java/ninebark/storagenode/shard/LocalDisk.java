@@ -488,19 +488,16 @@ final class LocalDisk implements AutoCloseable {
         Thread.ofPlatform()
             .name("disk-closer")
             .daemon()
-            .start(
-                () -> {
-                  join(maintainer, Duration.ofDays(1));
-                  endRelease();
-                  saveErrors();
-                  switch (state) {
-                    case Online(var open) -> open.close();
-                    case Offline offline ->
-                        offline
-                            .previous()
-                            .ifPresent(store -> join(store.closer(), Duration.ofDays(1)));
-                  }
-                });
+            .start(() -> {
+              join(maintainer, Duration.ofDays(1));
+              endRelease();
+              saveErrors();
+              switch (state) {
+                case Online(var open) -> open.close();
+                case Offline offline ->
+                    offline.previous().ifPresent(store -> join(store.closer(), Duration.ofDays(1)));
+              }
+            });
     if (!join(ending, isStalled ? STALLED_CLOSE_TIMEOUT : CLOSE_TIMEOUT)) {
       LOG.error("disk {} at {} does not respond and was not closed", location.disk(), drive);
     }

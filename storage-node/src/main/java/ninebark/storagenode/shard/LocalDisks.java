@@ -925,10 +925,8 @@ public final class LocalDisks implements Disks {
   public DeviceClass deviceClass(DiskId id) {
     return store(id)
         .map(ShardStore::deviceClass)
-        .or(
-            () ->
-                Optional.ofNullable(disks.get(id))
-                    .map(disk -> disk.location().drive().deviceClass()))
+        .or(() ->
+            Optional.ofNullable(disks.get(id)).map(disk -> disk.location().drive().deviceClass()))
         .orElse(DeviceClass.FLASH);
   }
 
@@ -946,15 +944,11 @@ public final class LocalDisks implements Disks {
   /** Returns the locations of all disks that can be relied on. */
   public List<DiskLocation> sound() {
     return disks.values().stream()
-        .flatMap(
-            disk ->
-                disk.store().stream()
-                    .filter(store -> store.state().isSound())
-                    .map(
-                        store ->
-                            disk.location()
-                                .withDrive(store.drive())
-                                .withIncarnation(store.incarnation())))
+        .flatMap(disk ->
+            disk.store().stream()
+                .filter(store -> store.state().isSound())
+                .map(store ->
+                    disk.location().withDrive(store.drive()).withIncarnation(store.incarnation())))
         .toList();
   }
 

@@ -464,11 +464,10 @@ final class RocksShardIndex implements ShardIndex {
   }
 
   private void run(Command command) throws IOException {
-    call(
-        () -> {
-          command.run();
-          return command;
-        });
+    call(() -> {
+      command.run();
+      return command;
+    });
   }
 
   private <T> T call(Query<T> query) throws IOException {

@@ -589,12 +589,11 @@ public final class ShardStore implements ShardDisk, DiskInspector {
 
   @Override
   public Inspection inspectIndex() throws IOException {
-    return reader.run(
-        () -> {
-          var ofIndex = verifyIndex();
-          IdentityFormat.evict(files);
-          return absence().isPresent() ? ofIndex : ofIndex.plus(repairIdentity());
-        });
+    return reader.run(() -> {
+      var ofIndex = verifyIndex();
+      IdentityFormat.evict(files);
+      return absence().isPresent() ? ofIndex : ofIndex.plus(repairIdentity());
+    });
   }
 
   /** With a damaged identity and a damaged copy, the disk would work only until the next start. */

@@ -117,10 +117,9 @@ final class DelegatedPack {
                 || (freesSpace && store.disks.hasState(disk, DiskState.FULL));
     var holders =
         IntStream.range(0, target.scheme().n())
-            .mapToObj(
-                shard ->
-                    HandoffDisks.writeTarget(target, shard, takesWrites)
-                        .orElse(target.disks().get(shard)))
+            .mapToObj(shard ->
+                HandoffDisks.writeTarget(target, shard, takesWrites)
+                    .orElse(target.disks().get(shard)))
             .toList();
     if (!store.disks.isSafe(target, holders.stream().map(Optional::of).toList())) {
       throw new UnwritableException(

@@ -178,11 +178,10 @@ final class DiskHealth {
 
     void awaitEnd() {
       var _ =
-          Uninterruptibly.await(
-              () -> {
-                ended.await();
-                return true;
-              });
+          Uninterruptibly.await(() -> {
+            ended.await();
+            return true;
+          });
     }
   }
 

@@ -130,10 +130,9 @@ final class EncryptedStripe implements StripeRanges {
   private void decrypt(SharedBuffer buffer, int start, int blockBytes) throws WrongKeyException {
     store
         .cacheOf(extent)
-        .ifPresent(
-            cache ->
-                cache.offer(
-                    extent, start, buffer.segment().asSlice(0, blockBytes), tags.orElseThrow()));
+        .ifPresent(cache ->
+            cache.offer(
+                extent, start, buffer.segment().asSlice(0, blockBytes), tags.orElseThrow()));
     cipher.decrypt(
         buffer.segment().asSlice(0, blockBytes), start / BLOCK_BYTES, tags.orElseThrow(), key);
   }

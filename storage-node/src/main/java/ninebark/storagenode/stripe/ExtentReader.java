@@ -268,17 +268,16 @@ final class ExtentReader implements StripeReader {
     Thread.ofVirtual()
         .name("piece")
         .start(
-            Trace.carry(
-                () -> {
-                  try {
-                    result.complete(current.fetch(from, length, into));
-                  } catch (IOException | RuntimeException | Error failure) {
-                    // Also without memory, or the request would wait for ever.
-                    result.completeExceptionally(failure);
-                  } finally {
-                    store.users.release();
-                  }
-                }));
+            Trace.carry(() -> {
+              try {
+                result.complete(current.fetch(from, length, into));
+              } catch (IOException | RuntimeException | Error failure) {
+                // Also without memory, or the request would wait for ever.
+                result.completeExceptionally(failure);
+              } finally {
+                store.users.release();
+              }
+            }));
     return new Prefetch(result, current.offsetInBuffer(from), length, false);
   }
 
@@ -313,12 +312,11 @@ final class ExtentReader implements StripeReader {
 
   private static void releaseLater(Prefetch unwanted) {
     var _ =
-        unwanted.buffer.whenComplete(
-            (buffer, _) -> {
-              if (buffer != null) {
-                buffer.release();
-              }
-            });
+        unwanted.buffer.whenComplete((buffer, _) -> {
+          if (buffer != null) {
+            buffer.release();
+          }
+        });
   }
 
   private static final class ReadPiece implements Piece {

@@ -184,12 +184,11 @@ final class ExtentWriter implements StripeWriter {
     checkOpen();
     sendCopy(RecoveryRecord.NONE);
     nextCopy =
-        Optional.of(
-            record -> {
-              var buffer = nextLargeBuffer();
-              var stored = store.readStored(stripe, SharedBuffer.of(buffer.pool, buffer.buffer));
-              sendStored(StoredForm.of(stripe), stored.segment(), stored::release, record);
-            });
+        Optional.of(record -> {
+          var buffer = nextLargeBuffer();
+          var stored = store.readStored(stripe, SharedBuffer.of(buffer.pool, buffer.buffer));
+          sendStored(StoredForm.of(stripe), stored.segment(), stored::release, record);
+        });
   }
 
   @Override
@@ -197,18 +196,17 @@ final class ExtentWriter implements StripeWriter {
     checkOpen();
     sendCopy(RecoveryRecord.NONE);
     nextCopy =
-        Optional.of(
-            record -> {
-              var buffer = nextLargeBuffer();
-              // A stripe cannot be split without its key, and it may come from a store with longer
-              // stripes.
-              var memory =
-                  stored.length <= buffer.buffer.byteSize()
-                      ? buffer.buffer
-                      : Arena.ofAuto().allocate(stored.length);
-              memory.copyFrom(MemorySegment.ofArray(stored));
-              sendStored(form, memory, () -> buffer.pool.release(buffer.buffer), record);
-            });
+        Optional.of(record -> {
+          var buffer = nextLargeBuffer();
+          // A stripe cannot be split without its key, and it may come from a store with longer
+          // stripes.
+          var memory =
+              stored.length <= buffer.buffer.byteSize()
+                  ? buffer.buffer
+                  : Arena.ofAuto().allocate(stored.length);
+          memory.copyFrom(MemorySegment.ofArray(stored));
+          sendStored(form, memory, () -> buffer.pool.release(buffer.buffer), record);
+        });
   }
 
   private void sendStored(
@@ -422,18 +420,17 @@ final class ExtentWriter implements StripeWriter {
     // The client disconnected or was refused, so nothing will reference these stripes.
     Thread.ofVirtual()
         .name("abandon")
-        .start(
-            () -> {
-              try {
-                pack.ifPresent(UploadPack::discard);
-                while (!inFlight.isEmpty()) {
-                  extents.addAll(inFlight.removeFirst().abandon());
-                }
-                store.eraseUnreferenced(extents);
-              } finally {
-                store.users.release();
-              }
-            });
+        .start(() -> {
+          try {
+            pack.ifPresent(UploadPack::discard);
+            while (!inFlight.isEmpty()) {
+              extents.addAll(inFlight.removeFirst().abandon());
+            }
+            store.eraseUnreferenced(extents);
+          } finally {
+            store.users.release();
+          }
+        });
   }
 
   private boolean isFirstStripe() {

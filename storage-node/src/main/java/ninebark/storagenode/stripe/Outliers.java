@@ -68,12 +68,11 @@ final class Outliers {
    */
   Set<DiskId> reported(long now) {
     var disks = new HashSet<DiskId>();
-    exclusions.forEach(
-        (disk, exclusion) -> {
-          if (exclusion.isRunning(exclusion.hasRelapsed() ? now - first.toNanos() : now)) {
-            disks.add(disk);
-          }
-        });
+    exclusions.forEach((disk, exclusion) -> {
+      if (exclusion.isRunning(exclusion.hasRelapsed() ? now - first.toNanos() : now)) {
+        disks.add(disk);
+      }
+    });
     return disks;
   }
 
@@ -131,9 +130,8 @@ final class Outliers {
 
   private Stream<Probation> exclusionsOf(PhysicalDrive drive) {
     return drive.folders().stream()
-        .map(
-            folder ->
-                exclusions.computeIfAbsent(folder.disk(), _ -> new Probation(first, longest)));
+        .map(folder ->
+            exclusions.computeIfAbsent(folder.disk(), _ -> new Probation(first, longest)));
   }
 
   private boolean isExcluded(PhysicalDrive drive, long now) {
@@ -161,11 +159,10 @@ final class Outliers {
 
   private List<PhysicalDrive> troubled(FailureDomains tree, Predicate<DiskId> isOnline, long now) {
     return tree.drives().stream()
-        .filter(
-            drive ->
-                isLate(drive, now)
-                    || isExcluded(drive, now)
-                    || !isOnline.test(drive.folders().getFirst().disk()))
+        .filter(drive ->
+            isLate(drive, now)
+                || isExcluded(drive, now)
+                || !isOnline.test(drive.folders().getFirst().disk()))
         .toList();
   }
 

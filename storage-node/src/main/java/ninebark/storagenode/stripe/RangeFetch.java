@@ -121,12 +121,11 @@ final class RangeFetch {
   /** Returns the ranges of the data shards that hold an extent on the disks. */
   static List<ShardRange> shardRanges(Extent extent) {
     return parts(extent, List.of(new Range(0, extent.storedLength()))).stream()
-        .map(
-            part ->
-                new ShardRange(
-                    new ShardKey(extent.group(), extent.stripe(), part.shard),
-                    part.offset,
-                    part.length))
+        .map(part ->
+            new ShardRange(
+                new ShardKey(extent.group(), extent.stripe(), part.shard),
+                part.offset,
+                part.length))
         .toList();
   }
 
@@ -168,10 +167,9 @@ final class RangeFetch {
             buffer
                 .get()
                 .tryAnother()
-                .orElseThrow(
-                    () ->
-                        new UnreadableException(
-                            "a disk did not respond in time, and no memory is free to reconstruct its shard")),
+                .orElseThrow(() ->
+                    new UnreadableException(
+                        "a disk did not respond in time, and no memory is free to reconstruct its shard")),
             () -> false);
         return true;
       }

@@ -60,21 +60,19 @@ record ShardReader(
     Thread.ofVirtual()
         .name("shard-read")
         .start(
-            Trace.carry(
-                () -> {
-                  Optional<IOException> failure = Optional.empty();
-                  try {
-                    read(extent, shard, id, offset, into);
-                  } catch (IOException expected) {
-                    failure = Optional.of(expected);
-                  } catch (RuntimeException bug) {
-                    failure =
-                        Optional.of(new IOException("internal error while reading a shard", bug));
-                  } finally {
-                    onEnd.accept(failure);
-                    users.release();
-                  }
-                }));
+            Trace.carry(() -> {
+              Optional<IOException> failure = Optional.empty();
+              try {
+                read(extent, shard, id, offset, into);
+              } catch (IOException expected) {
+                failure = Optional.of(expected);
+              } catch (RuntimeException bug) {
+                failure = Optional.of(new IOException("internal error while reading a shard", bug));
+              } finally {
+                onEnd.accept(failure);
+                users.release();
+              }
+            }));
   }
 
   /**

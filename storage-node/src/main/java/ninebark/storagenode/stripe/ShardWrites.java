@@ -116,11 +116,10 @@ final class ShardWrites {
 
   private static void awaitReleased(ShardAppend append) {
     var _ =
-        Uninterruptibly.await(
-            () -> {
-              append.awaitReleased();
-              return true;
-            });
+        Uninterruptibly.await(() -> {
+          append.awaitReleased();
+          return true;
+        });
   }
 
   /**

@@ -190,11 +190,10 @@ final class StripePlacement {
     var strongest = store.disks.strongest(groups);
     // Weaker groups exist only until rebalancing has spread them, and the status reports them.
     return plan(strongest, takesWrites)
-        .or(
-            () ->
-                strongest.size() < groups.size() && (mayShorten || pack.isPresent())
-                    ? plan(groups, takesWrites)
-                    : Optional.empty());
+        .or(() ->
+            strongest.size() < groups.size() && (mayShorten || pack.isPresent())
+                ? plan(groups, takesWrites)
+                : Optional.empty());
   }
 
   private Optional<Plan> plan(List<PlacementGroup> groups, Predicate<DiskId> takesWrites) {
@@ -265,9 +264,8 @@ final class StripePlacement {
     boolean full =
         groups.stream()
             .filter(group -> group.allDisks().stream().anyMatch(this::isFull))
-            .anyMatch(
-                group ->
-                    fit(group, disk -> store.disks.takesWrites(disk) || isFull(disk)).isPresent());
+            .anyMatch(group ->
+                fit(group, disk -> store.disks.takesWrites(disk) || isFull(disk)).isPresent());
     if (full) {
       return new DiskFullException("too few disks have free space for a stripe of " + scheme);
     }
@@ -280,10 +278,9 @@ final class StripePlacement {
   private boolean lacksSpace(Plan plan) {
     return usual
         .positions()
-        .anyMatch(
-            position ->
-                isFull(plan.group.disks().get(position))
-                    && HandoffDisks.writeTarget(plan.group, position, plan.takesWrites).isEmpty());
+        .anyMatch(position ->
+            isFull(plan.group.disks().get(position))
+                && HandoffDisks.writeTarget(plan.group, position, plan.takesWrites).isEmpty());
   }
 
   private boolean isFull(DiskId id) {

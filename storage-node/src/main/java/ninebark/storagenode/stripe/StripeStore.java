@@ -586,10 +586,9 @@ public final class StripeStore implements Stripes, AutoCloseable {
     users.retain();
     try {
       List<Thread> erasers = new ArrayList<>();
-      byDisk.forEach(
-          (disk, keys) ->
-              erasers.add(
-                  Thread.ofVirtual().name("erase").start(() -> eraseOn(disk, List.copyOf(keys)))));
+      byDisk.forEach((disk, keys) ->
+          erasers.add(
+              Thread.ofVirtual().name("erase").start(() -> eraseOn(disk, List.copyOf(keys)))));
       erasers.forEach(Uninterruptibly::join);
     } finally {
       users.release();

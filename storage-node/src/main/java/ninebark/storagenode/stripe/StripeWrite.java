@@ -259,12 +259,11 @@ final class StripeWrite {
             source.store().newStripe(source.serials().getAndIncrement()),
             buffer::release);
     var _ =
-        write.outcome.whenComplete(
-            (_, _) -> {
-              if (!write.attempts.stream().allMatch(ShardWrites::areDurable)) {
-                buffer.endTurn();
-              }
-            });
+        write.outcome.whenComplete((_, _) -> {
+          if (!write.attempts.stream().allMatch(ShardWrites::areDurable)) {
+            buffer.endTurn();
+          }
+        });
     write.uploaded = Optional.of(new Uploaded(contents, source.stripeKind()));
     return write.start();
   }
@@ -428,11 +427,9 @@ final class StripeWrite {
       }
       // No client waits for a pack of copies, which needs all its shards.
       var result =
-          writes.await(
-              soFar ->
-                  pack.isEmpty()
-                      && (store.disks.isSafe(group, soFar.holders())
-                          || hasAlternative.getAsBoolean()));
+          writes.await(soFar ->
+              pack.isEmpty()
+                  && (store.disks.isSafe(group, soFar.holders()) || hasAlternative.getAsBoolean()));
       return new Attempt(group, extent, result, encoded.dataCrc32c());
     } finally {
       leaveBatch();
@@ -440,11 +437,10 @@ final class StripeWrite {
         // The next attempt needs the permits. An outlier that keeps the memory gets no further
         // shards.
         store.encodingMemory.release(EncodedStripe.permits(store, plan.shape()));
-        runLater(
-            () -> {
-              writes.awaitEnd();
-              encoded.release().run();
-            });
+        runLater(() -> {
+          writes.awaitEnd();
+          encoded.release().run();
+        });
       }
     }
   }
@@ -533,24 +529,22 @@ final class StripeWrite {
   /** Erases the shards of the last attempt, including those that are still on their way. */
   private void eraseLater(Extent extent) {
     var writes = attempts.getLast();
-    runLater(
-        () -> {
-          writes.awaitAnswers();
-          store.eraseUnreferenced(List.of(extent));
-        });
+    runLater(() -> {
+      writes.awaitAnswers();
+      store.eraseUnreferenced(List.of(extent));
+    });
   }
 
   private void runLater(Runnable work) {
     store.users.retain();
     Thread.ofVirtual()
         .name("stripe-cleanup")
-        .start(
-            () -> {
-              try {
-                work.run();
-              } finally {
-                store.users.release();
-              }
-            });
+        .start(() -> {
+          try {
+            work.run();
+          } finally {
+            store.users.release();
+          }
+        });
   }
 }

@@ -170,14 +170,13 @@ final class UploadPack {
     Thread.ofVirtual()
         .name("encrypt-blob")
         .start(
-            Trace.carry(
-                () -> {
-                  try {
-                    result.complete(encrypt(blob, length, id));
-                  } catch (IOException | RuntimeException | Error failure) {
-                    result.completeExceptionally(failure);
-                  }
-                }));
+            Trace.carry(() -> {
+              try {
+                result.complete(encrypt(blob, length, id));
+              } catch (IOException | RuntimeException | Error failure) {
+                result.completeExceptionally(failure);
+              }
+            }));
   }
 
   private StripeId nextId() {

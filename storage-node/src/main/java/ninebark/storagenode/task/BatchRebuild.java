@@ -127,13 +127,12 @@ final class BatchRebuild {
     for (var item : step) {
       var lost = item.lost;
       lost.holders()
-          .forEach(
-              (shard, disk) -> {
-                int length = lost.witness().equals(Optional.of(shard)) ? 0 : lost.shardBytes();
-                ranges
-                    .computeIfAbsent(disk, _ -> new ArrayList<>())
-                    .add(new ShardRange(lost.sibling(shard), 0, length));
-              });
+          .forEach((shard, disk) -> {
+            int length = lost.witness().equals(Optional.of(shard)) ? 0 : lost.shardBytes();
+            ranges
+                .computeIfAbsent(disk, _ -> new ArrayList<>())
+                .add(new ShardRange(lost.sibling(shard), 0, length));
+          });
     }
     var hints = new ArrayList<Runnable>();
     ranges.forEach((disk, ofDisk) -> hints.add(() -> execution.prefetch(disk, ofDisk)));

@@ -79,16 +79,14 @@ public record CopyCheck(
     var failures = new ConcurrentLinkedQueue<IOException>();
     List<Runnable> requests = new ArrayList<>();
     copy.holders()
-        .forEach(
-            (key, id) ->
-                requests.add(
-                    () -> {
-                      try {
-                        requireLabel(copy, key, id);
-                      } catch (IOException failure) {
-                        failures.add(failure);
-                      }
-                    }));
+        .forEach((key, id) ->
+            requests.add(() -> {
+              try {
+                requireLabel(copy, key, id);
+              } catch (IOException failure) {
+                failures.add(failure);
+              }
+            }));
     runAll(requests);
     if (!failures.isEmpty()) {
       throw failures.element();

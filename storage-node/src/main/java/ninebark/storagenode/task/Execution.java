@@ -158,11 +158,10 @@ record Execution(
             }
           } finally {
             for (var append : appends) {
-              Uninterruptibly.await(
-                  () -> {
-                    append.awaitReleased();
-                    return append;
-                  });
+              Uninterruptibly.await(() -> {
+                append.awaitReleased();
+                return append;
+              });
             }
           }
           return appends;

@@ -121,10 +121,9 @@ public final class NodePacks implements PackNodes {
       for (int shard = 0; shard < order.holders().size(); shard++) {
         var holder = order.holders().get(shard);
         var task = new DiskTask.ExpectShard(order.key(shard));
-        requests.start(
-            () -> {
-              var _ = tasks.run(holder, task);
-            });
+        requests.start(() -> {
+          var _ = tasks.run(holder, task);
+        });
       }
       requests.finish();
     } catch (InterruptedException _) {

@@ -238,15 +238,14 @@ record Reconstruction(Execution execution) {
     Terms(DiskTask.Equations equations, Map<Integer, DiskId> sources, boolean usesCache) {
       this.equations = equations;
       this.usesCache = usesCache;
-      sources.forEach(
-          (shard, disk) ->
-              execution
-                  .peers()
-                  .place(disk)
-                  .map(place -> place.isInOtherAz() ? "AZ " + place.az() : "node " + place.node())
-                  .map(peer -> byPeer.computeIfAbsent(peer, _ -> new TreeMap<>()))
-                  .orElse(own)
-                  .put(shard, disk));
+      sources.forEach((shard, disk) ->
+          execution
+              .peers()
+              .place(disk)
+              .map(place -> place.isInOtherAz() ? "AZ " + place.az() : "node " + place.node())
+              .map(peer -> byPeer.computeIfAbsent(peer, _ -> new TreeMap<>()))
+              .orElse(own)
+              .put(shard, disk));
     }
 
     long memoryBytes() {
@@ -309,15 +308,14 @@ record Reconstruction(Execution execution) {
     private void fetchAll(SegmentAllocator memory) throws IOException, InterruptedException {
       var target = equations.target();
       List<Runnable> fetches = new ArrayList<>();
-      own.forEach(
-          (shard, disk) -> {
-            var into = memory.allocate(equations.shardBytes(), DiskFile.PAGE_BYTES);
-            var key = new ShardKey(target.group(), target.stripe(), shard);
-            read.put(shard, into);
-            if (!usesCache || !execution.readCached(disk, key, into)) {
-              fetches.add(() -> fetch(Set.of(shard), () -> execution.read(disk, key, into)));
-            }
-          });
+      own.forEach((shard, disk) -> {
+        var into = memory.allocate(equations.shardBytes(), DiskFile.PAGE_BYTES);
+        var key = new ShardKey(target.group(), target.stripe(), shard);
+        read.put(shard, into);
+        if (!usesCache || !execution.readCached(disk, key, into)) {
+          fetches.add(() -> fetch(Set.of(shard), () -> execution.read(disk, key, into)));
+        }
+      });
       for (var sources : byPeer.values()) {
         var into = memory.allocate(equations.shardBytes(), DiskFile.PAGE_BYTES);
         fetches.add(() -> fetch(sources.keySet(), () -> receive(sources, into)));

@@ -254,15 +254,14 @@ public final class MemberPort implements AutoCloseable {
 
   /** Closes a socket after some time, unless the returned thread is interrupted before. */
   private static Thread closeAfter(Socket socket, Duration timeout) {
-    return Thread.startVirtualThread(
-        () -> {
-          try {
-            Thread.sleep(timeout);
-            socket.close();
-          } catch (InterruptedException | IOException _) {
-            // The socket is used further, or is closed already.
-          }
-        });
+    return Thread.startVirtualThread(() -> {
+      try {
+        Thread.sleep(timeout);
+        socket.close();
+      } catch (InterruptedException | IOException _) {
+        // The socket is used further, or is closed already.
+      }
+    });
   }
 
   /**

@@ -35,14 +35,12 @@ public enum ProcessRole {
       return ALL;
     }
     return Arrays.stream(labels.split(",", -1))
-        .map(
-            label ->
-                parse(label.strip())
-                    .orElseThrow(
-                        () ->
-                            new IllegalArgumentException(
-                                "roles: found '%s', expected all, or some of gateway, index and storage"
-                                    .formatted(label))))
+        .map(label ->
+            parse(label.strip())
+                .orElseThrow(() ->
+                    new IllegalArgumentException(
+                        "roles: found '%s', expected all, or some of gateway, index and storage"
+                            .formatted(label))))
         .collect(Collectors.toUnmodifiableSet());
   }
 

@@ -208,12 +208,11 @@ final class NodeClient implements AutoCloseable {
     }
     var addresses =
         nodes.clients().values().stream()
-            .map(
-                peer ->
-                    new Message.PeerAddress(
-                        peer.node(),
-                        peer.address.socket().getHostString(),
-                        peer.address.socket().getPort()))
+            .map(peer ->
+                new Message.PeerAddress(
+                    peer.node(),
+                    peer.address.socket().getHostString(),
+                    peer.address.socket().getPort()))
             .toList();
     try {
       var request = new Message.IntroducePeers(addresses);
@@ -464,14 +463,13 @@ final class NodeClient implements AutoCloseable {
    */
   private Set<List<?>> conditions() {
     return diskStatuses.values().stream()
-        .<List<?>>map(
-            disk ->
-                List.of(
-                    disk.incarnation(),
-                    disk.status().state(),
-                    disk.status().fault(),
-                    disk.status().needsSpace(),
-                    disk.status().errors()))
+        .<List<?>>map(disk ->
+            List.of(
+                disk.incarnation(),
+                disk.status().state(),
+                disk.status().fault(),
+                disk.status().needsSpace(),
+                disk.status().errors()))
         .collect(Collectors.toSet());
   }
 

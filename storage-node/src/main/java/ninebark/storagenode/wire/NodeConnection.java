@@ -175,23 +175,21 @@ final class NodeConnection implements FrameChannel.Endpoint {
     int bytes = Math.toIntExact(into.byteSize());
     var call = call(request, bytes, Optional.of(into), Deadline.after(Duration.ZERO), () -> {});
     startedCalls.put(call.id, deadline);
-    call.call.onEnd(
-        failure -> {
-          startedCalls.remove(call.id);
-          onEnd.accept(failure);
-        });
+    call.call.onEnd(failure -> {
+      startedCalls.remove(call.id);
+      onEnd.accept(failure);
+    });
     send(call, request, Optional.empty(), deadline);
   }
 
   /** Ends the started requests whose deadline has passed, since no thread waits for them. */
   void expireStarted() {
-    startedCalls.forEach(
-        (id, deadline) -> {
-          var call = pendingCalls.get(id);
-          if (call != null && deadline.left().isZero()) {
-            call.fail(new DiskTimeoutException(node + ": no reply in time"));
-          }
-        });
+    startedCalls.forEach((id, deadline) -> {
+      var call = pendingCalls.get(id);
+      if (call != null && deadline.left().isZero()) {
+        call.fail(new DiskTimeoutException(node + ": no reply in time"));
+      }
+    });
   }
 
   /** Sends a shard. The bytes are in use until the append is released. */

@@ -106,14 +106,13 @@ final class PendingCall implements FrameReader.Body, ShardAppend {
   /** Calls the listener when the call has ended: with its failure, or nothing on success. */
   void onEnd(Consumer<Optional<IOException>> listener) {
     var _ =
-        reply.whenComplete(
-            (message, failure) ->
-                listener.accept(
-                    failure != null
-                        ? Optional.of(new IOException(Failures.describe(failure), failure))
-                        : message instanceof Message.Failed failed
-                            ? Optional.of(DiskErrors.exception(failed, node))
-                            : Optional.empty()));
+        reply.whenComplete((message, failure) ->
+            listener.accept(
+                failure != null
+                    ? Optional.of(new IOException(Failures.describe(failure), failure))
+                    : message instanceof Message.Failed failed
+                        ? Optional.of(DiskErrors.exception(failed, node))
+                        : Optional.empty()));
   }
 
   /** Called when the request was sent or never will be; its memory is free. */

@@ -335,11 +335,10 @@ final class ServerConnection implements FrameChannel.Endpoint {
         return;
       }
       var trace = server.tracer().begin(parent);
-      trace.call(
-          () -> {
-            serve();
-            return true;
-          });
+      trace.call(() -> {
+        serve();
+        return true;
+      });
       trace.end(
           request.getClass().getSimpleName(), () -> Map.of("ninebark.node", server.node().name()));
     }

@@ -184,11 +184,10 @@ public final class StorageNodes implements AutoCloseable {
 
   public List<NodeState> states() {
     return nodes.clients.values().stream()
-        .map(
-            client ->
-                new NodeState(
-                    client.node(),
-                    client.isUp() ? Optional.empty() : Optional.of(client.lastFailure())))
+        .map(client ->
+            new NodeState(
+                client.node(),
+                client.isUp() ? Optional.empty() : Optional.of(client.lastFailure())))
         .toList();
   }
 
@@ -199,9 +198,8 @@ public final class StorageNodes implements AutoCloseable {
   /** Describes the offline nodes and the reasons in one line. */
   public String describeOffline() {
     return states().stream()
-        .flatMap(
-            state ->
-                state.offlineReason().map(reason -> state.node() + " (" + reason + ")").stream())
+        .flatMap(state ->
+            state.offlineReason().map(reason -> state.node() + " (" + reason + ")").stream())
         .collect(Collectors.joining(", "));
   }
 

@@ -20,10 +20,9 @@ class WorkersTest {
     workers.bind(meters);
 
     assertThat(
-            one.attempt(
-                () -> {
-                  throw new IOException("the disk is offline");
-                }))
+            one.attempt(() -> {
+              throw new IOException("the disk is offline");
+            }))
         .isFalse();
     assertThat(other.attempt(() -> {})).isTrue();
     assertThat(workers.statuses().get("scrub").failure().map(Worker.Failure::reason))

@@ -122,18 +122,17 @@ class RealDiskFilesTest {
       for (int reader = 0; reader < 16; reader++) {
         var random = new Random(seed + reader);
         right.add(
-            readers.submit(
-                () -> {
-                  for (int round = 0; round < 1000; round++) {
-                    int number = random.nextInt(count);
-                    var read = ByteBuffer.allocate(Integer.BYTES);
-                    complete.get(number).read(read, 0);
-                    if (read.flip().getInt() != number) {
-                      return false;
-                    }
-                  }
-                  return true;
-                }));
+            readers.submit(() -> {
+              for (int round = 0; round < 1000; round++) {
+                int number = random.nextInt(count);
+                var read = ByteBuffer.allocate(Integer.BYTES);
+                complete.get(number).read(read, 0);
+                if (read.flip().getInt() != number) {
+                  return false;
+                }
+              }
+              return true;
+            }));
       }
       for (var all : right) {
         assertThat(all.get()).isTrue();

@@ -449,12 +449,11 @@ public final class SimulatedFiles implements DiskFiles {
     countChange();
     var prefix = folder.isEmpty() ? "" : folder + "/";
     durableNames.keySet().removeIf(name -> inFolder(name, prefix) && !names.containsKey(name));
-    names.forEach(
-        (name, inode) -> {
-          if (inFolder(name, prefix)) {
-            durableNames.put(name, inode);
-          }
-        });
+    names.forEach((name, inode) -> {
+      if (inFolder(name, prefix)) {
+        durableNames.put(name, inode);
+      }
+    });
   }
 
   private static boolean inFolder(String name, String prefix) {

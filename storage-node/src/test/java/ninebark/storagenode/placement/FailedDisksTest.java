@@ -122,13 +122,12 @@ class FailedDisksTest {
     var map =
         plain.withDisks(
             plain.disks().stream()
-                .map(
-                    location ->
-                        location.withDeviceClass(
-                            Optional.of(
-                                location.disk().value().getLeastSignificantBits() < 2
-                                    ? "flash"
-                                    : "spinning")))
+                .map(location ->
+                    location.withDeviceClass(
+                        Optional.of(
+                            location.disk().value().getLeastSignificantBits() < 2
+                                ? "flash"
+                                : "spinning")))
                 .toList());
     var disk = map.disks().getFirst().disk();
     var failed = planned(FailedDisks.markFailed(map, List.of(disk)));

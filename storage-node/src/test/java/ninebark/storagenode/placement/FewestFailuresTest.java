@@ -53,13 +53,12 @@ class FewestFailuresTest {
       var random = new Random(seed + round);
       var stripes =
           IntStream.range(0, 1 + random.nextInt(3))
-              .mapToObj(
-                  i ->
-                      new Holders(
-                          IntStream.range(0, 4)
-                              .mapToObj(shard -> String.valueOf((char) ('a' + random.nextInt(4))))
-                              .toList(),
-                          random.nextInt(4)))
+              .mapToObj(i ->
+                  new Holders(
+                      IntStream.range(0, 4)
+                          .mapToObj(shard -> String.valueOf((char) ('a' + random.nextInt(4))))
+                          .toList(),
+                      random.nextInt(4)))
               .toList();
       Set<Set<String>> fatal = new HashSet<>();
       for (int bits = 1; bits < 16; bits++) {
@@ -70,10 +69,8 @@ class FewestFailuresTest {
           }
         }
         if (stripes.stream()
-            .anyMatch(
-                one ->
-                    one.holders().stream().filter(set::contains).count()
-                        > one.remainingRedundancy())) {
+            .anyMatch(one ->
+                one.holders().stream().filter(set::contains).count() > one.remainingRedundancy())) {
           fatal.add(set);
         }
       }

@@ -221,10 +221,8 @@ class HandoffDisksTest {
       String flash, String chosen) {
     var plain = Layouts.cluster(1, "d11 e11", "a11 b11 c11");
     var disks = new ArrayList<>(plain.disks());
-    disks.replaceAll(
-        one ->
-            one.withDeviceClass(
-                Optional.of(Layouts.ids(flash).contains(one.disk()) ? "ssd" : "hdd")));
+    disks.replaceAll(one ->
+        one.withDeviceClass(Optional.of(Layouts.ids(flash).contains(one.disk()) ? "ssd" : "hdd")));
     var map = plain.withDisks(disks);
     Predicate<DiskId> offline = Layouts.id("a11")::equals;
 

@@ -50,12 +50,11 @@ class LostAzTest {
 
   private static List<DiskLocation> az(int az, int nodes, int disksPerNode) {
     return IntStream.range(0, nodes * disksPerNode)
-        .mapToObj(
-            disk -> {
-              var node = "node-" + az + "-" + disk / disksPerNode;
-              var id = new DiskId(new UUID(az, disk * 0x9e3779b97f4a7c15L));
-              return new DiskLocation(id, node, node, "az-" + az, CAPACITY);
-            })
+        .mapToObj(disk -> {
+          var node = "node-" + az + "-" + disk / disksPerNode;
+          var id = new DiskId(new UUID(az, disk * 0x9e3779b97f4a7c15L));
+          return new DiskLocation(id, node, node, "az-" + az, CAPACITY);
+        })
         .toList();
   }
 
@@ -113,12 +112,8 @@ class LostAzTest {
     for (var place : map.disks()) {
       long bytes =
           map.groupsUsing(place.disk()).stream()
-              .filter(
-                  group ->
-                      !group
-                          .missing()
-                          .unverified()
-                          .containsKey(group.disks().indexOf(place.disk())))
+              .filter(group ->
+                  !group.missing().unverified().containsKey(group.disks().indexOf(place.disk())))
               .mapToLong(group -> otherPositionBytes.getOrDefault(group.id(), positionBytes))
               .sum();
       long size = place.weight();
@@ -274,12 +269,11 @@ class LostAzTest {
     long size = CAPACITY / 40;
     var flash =
         map.disks().stream()
-            .map(
-                beside -> {
-                  var id = new DiskId(new UUID(9, map.disks().indexOf(beside)));
-                  return new DiskLocation(id, beside.node(), beside.rack(), beside.az(), size)
-                      .withDeviceClass(Optional.of("ssd"));
-                })
+            .map(beside -> {
+              var id = new DiskId(new UUID(9, map.disks().indexOf(beside)));
+              return new DiskLocation(id, beside.node(), beside.rack(), beside.az(), size)
+                  .withDeviceClass(Optional.of("ssd"));
+            })
             .toList();
     addGroups(flash, SCHEME, size / 10 / SCHEME.n());
     fail(disksOf("node-3-0"));

@@ -201,12 +201,9 @@ class PlacementTest {
       }
       boolean fatal =
           placed.groups().stream()
-              .anyMatch(
-                  group ->
-                      group.disks().stream()
-                              .filter(disk -> lost.contains(domains.get(disk)))
-                              .count()
-                          > group.scheme().m());
+              .anyMatch(group ->
+                  group.disks().stream().filter(disk -> lost.contains(domains.get(disk))).count()
+                      > group.scheme().m());
       if (fatal) {
         smallestFatal = Math.min(smallestFatal, lost.size());
       }

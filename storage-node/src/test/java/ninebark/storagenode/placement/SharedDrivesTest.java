@@ -33,13 +33,12 @@ class SharedDrivesTest {
   private static FailureDomains tree(int machines, int drives, int foldersEach) {
     var folders =
         IntStream.range(0, machines * drives * foldersEach)
-            .mapToObj(
-                at ->
-                    folder(
-                        at,
-                        machines == 1 ? at % 4 : at / foldersEach / drives,
-                        "/dev/p" + at,
-                        "S" + at / foldersEach % drives))
+            .mapToObj(at ->
+                folder(
+                    at,
+                    machines == 1 ? at % 4 : at / foldersEach / drives,
+                    "/dev/p" + at,
+                    "S" + at / foldersEach % drives))
             .toList();
     return machines == 1 ? FailureDomains.ofServer(folders) : FailureDomains.ofCluster(folders);
   }

@@ -31,15 +31,13 @@ class ClusterCodesTest {
   /** Returns the disks of an AZ, with up to twelve in each node. */
   private static List<DiskLocation> az(int az, int diskCount) {
     return IntStream.range(0, diskCount)
-        .mapToObj(
-            at -> {
-              var node = "node-" + az + "-" + at / 12;
-              var drive =
-                  new Drive("", "", "", az + "-" + at, DeviceClass.HDD, 20_000_000_000_000L);
-              return new DiskLocation(new DiskId(new UUID(az, at)), node, node, "az-" + az, 1)
-                  .withDrive(drive)
-                  .withDeviceClass(Optional.of("hdd"));
-            })
+        .mapToObj(at -> {
+          var node = "node-" + az + "-" + at / 12;
+          var drive = new Drive("", "", "", az + "-" + at, DeviceClass.HDD, 20_000_000_000_000L);
+          return new DiskLocation(new DiskId(new UUID(az, at)), node, node, "az-" + az, 1)
+              .withDrive(drive)
+              .withDeviceClass(Optional.of("hdd"));
+        })
         .toList();
   }
 
@@ -63,9 +61,8 @@ class ClusterCodesTest {
   private static String codes(ClusterMap map, PlannerConfig config) {
     var planner = new ClassPlanner(map, config);
     assertThat(config.classes())
-        .allSatisfy(
-            (name, one) ->
-                assertThat(planner.refusal(one, planner.kinds(name).upload())).isEmpty());
+        .allSatisfy((name, one) ->
+            assertThat(planner.refusal(one, planner.kinds(name).upload())).isEmpty());
     var standard = planner.kinds("STANDARD");
     return standard.upload() + " " + standard.longTerm();
   }
@@ -107,10 +104,9 @@ class ClusterCodesTest {
     var map =
         large.withDisks(
             large.disks().stream()
-                .map(
-                    disk ->
-                        disk.withDrive(
-                            new Drive("", "", "", "" + disk.disk(), DeviceClass.HDD, 4L << 40)))
+                .map(disk ->
+                    disk.withDrive(
+                        new Drive("", "", "", "" + disk.disk(), DeviceClass.HDD, 4L << 40)))
                 .toList());
     var slow = config(DEFAULT.durability().withLinkGbitPerSecond(0.5));
 

@@ -65,12 +65,10 @@ class SchemeChoiceTest {
         double limit = goal >= 11 && count >= 14 ? share(Scheme.rs(10, 4)) : 1;
         var best =
             codes.stream()
-                .filter(
-                    code ->
-                        share(code) <= limit
-                            && uploads.stream()
-                                .anyMatch(
-                                    upload -> choice.nines(new Schemes(upload, code)) >= goal))
+                .filter(code ->
+                    share(code) <= limit
+                        && uploads.stream()
+                            .anyMatch(upload -> choice.nines(new Schemes(upload, code)) >= goal))
                 .mapToDouble(SchemeChoiceTest::share)
                 .max();
         var what = "%s on %d drives for %s nines".formatted(chosen, count, goal);

@@ -358,10 +358,8 @@ class StorePlannerTest {
     assertThat(store.code()).isEqualTo(code);
     assertThat(store.disksOf(1))
         .as("the data would be lost with either machine")
-        .allMatch(
-            disk ->
-                store.map.groupsUsing(disk).stream()
-                    .noneMatch(group -> group.scheme().equals(code)));
+        .allMatch(disk ->
+            store.map.groupsUsing(disk).stream().noneMatch(group -> group.scheme().equals(code)));
     assertThat(store.planner.offer(store.map).orElseThrow().isNeeded()).isTrue();
 
     store.changeCodes(store.planner);

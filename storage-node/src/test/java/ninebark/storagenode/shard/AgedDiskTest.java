@@ -117,13 +117,12 @@ class AgedDiskTest {
   @Test
   void the_cost_of_a_write_an_erasure_and_the_round_after_them_does_not_grow() throws Exception {
     var bytes = SimulatedDisk.nativeCopy(SimulatedDisk.content(1, 500));
-    assertConstant(
-        store -> {
-          var deadline = Deadline.after(SimulatedDisk.minute());
-          store.append(SimulatedDisk.label(1, 500), bytes, deadline).awaitDurable(deadline);
-          store.maintain();
-          store.erase(List.of(SimulatedDisk.key(1)));
-        });
+    assertConstant(store -> {
+      var deadline = Deadline.after(SimulatedDisk.minute());
+      store.append(SimulatedDisk.label(1, 500), bytes, deadline).awaitDurable(deadline);
+      store.maintain();
+      store.erase(List.of(SimulatedDisk.key(1)));
+    });
   }
 
   @Test

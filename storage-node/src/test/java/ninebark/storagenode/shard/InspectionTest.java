@@ -127,18 +127,14 @@ class InspectionTest {
                 .checksums(key)
                 .equals(BlockChecksums.of(SimulatedDisk.nativeCopy(new byte[2999]))))
         .isFalse();
-    assertThatThrownBy(
-            () ->
-                disk.store
-                    .checksums(SimulatedDisk.key(2))
-                    .equals(BlockChecksums.of(SimulatedDisk.nativeCopy(new byte[3000]))))
+    assertThatThrownBy(() ->
+            disk.store
+                .checksums(SimulatedDisk.key(2))
+                .equals(BlockChecksums.of(SimulatedDisk.nativeCopy(new byte[3000]))))
         .isInstanceOf(ShardMissingException.class);
     disk.files.flip(FIRST, (int) place.position().offset() + 8, 1);
-    assertThatThrownBy(
-            () ->
-                disk.store
-                    .checksums(key)
-                    .equals(BlockChecksums.of(SimulatedDisk.nativeCopy(content))))
+    assertThatThrownBy(() ->
+            disk.store.checksums(key).equals(BlockChecksums.of(SimulatedDisk.nativeCopy(content))))
         .isInstanceOf(ShardDamagedException.class);
     disk.store.close();
   }

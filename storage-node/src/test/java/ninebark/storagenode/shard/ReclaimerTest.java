@@ -152,16 +152,15 @@ class ReclaimerTest {
 
       var rows = new HashMap<Integer, ContainerStats>();
       disk.index.forEachContainer((row, container) -> rows.put(container, row));
-      rows.forEach(
-          (container, row) -> {
-            long bytes =
-                rows.values().stream()
-                    .mapToLong(holder -> holder.tombstones().sum(container::equals))
-                    .sum();
-            assertThat(bytes / RecordFormat.TOMBSTONE_BYTES)
-                .as("tombstones for container %d", container)
-                .isGreaterThanOrEqualTo(row.erasedBytes() / BYTES);
-          });
+      rows.forEach((container, row) -> {
+        long bytes =
+            rows.values().stream()
+                .mapToLong(holder -> holder.tombstones().sum(container::equals))
+                .sum();
+        assertThat(bytes / RecordFormat.TOMBSTONE_BYTES)
+            .as("tombstones for container %d", container)
+            .isGreaterThanOrEqualTo(row.erasedBytes() / BYTES);
+      });
     }
     disk.loseIndexAndOpen();
     assertHoldsOnly(BYTES, live.stream().mapToInt(number -> number).toArray());

@@ -482,10 +482,8 @@ class ShardStoreTest {
     var foreign =
         new DiskIdentity(
             new UUID(9, 9), SimulatedDisk.IDENTITY.disk(), "node-1", "az-1", new UUID(3, 3));
-    assertThatThrownBy(
-            () ->
-                ShardStore.open(
-                    disk.files, foreign, disk.config, SimulatedIndex::new, disk.registry))
+    assertThatThrownBy(() ->
+            ShardStore.open(disk.files, foreign, disk.config, SimulatedIndex::new, disk.registry))
         .hasMessageContaining("belongs to cluster");
   }
 

@@ -99,16 +99,13 @@ final class SimulatedIndex implements ShardIndex {
   private void applyNow(Change change) {
     change
         .shards()
-        .forEach(
-            (key, location) ->
-                location.ifPresentOrElse(
-                    place -> shards.put(key, place), () -> shards.remove(key)));
+        .forEach((key, location) ->
+            location.ifPresentOrElse(place -> shards.put(key, place), () -> shards.remove(key)));
     change
         .containers()
-        .forEach(
-            (number, stats) ->
-                stats.ifPresentOrElse(
-                    figures -> containers.put(number, figures), () -> containers.remove(number)));
+        .forEach((number, stats) ->
+            stats.ifPresentOrElse(
+                figures -> containers.put(number, figures), () -> containers.remove(number)));
     change.indexedUpTo().ifPresent(position -> indexedUpTo = position);
   }
 

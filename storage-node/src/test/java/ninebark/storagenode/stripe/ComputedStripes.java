@@ -256,10 +256,9 @@ public final class ComputedStripes {
   private byte[] table(long pack) {
     var entries =
         IntStream.range(0, size.blobsPerPack)
-            .mapToObj(
-                blob ->
-                    new PackTableFormat.Entry(
-                        blobId(pack, blob), size.objectBytes, size.objectBytes, UNNAMED))
+            .mapToObj(blob ->
+                new PackTableFormat.Entry(
+                    blobId(pack, blob), size.objectBytes, size.objectBytes, UNNAMED))
             .toList();
     return Arrays.copyOf(PackTableFormat.encode(entries), packs.shape.length() - blobBytes);
   }

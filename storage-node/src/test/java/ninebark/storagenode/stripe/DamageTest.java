@@ -164,14 +164,13 @@ class DamageTest {
 
   @Test
   void after_erasing_everything_only_empty_containers_remain() throws IOException {
-    stored.forEach(
-        extents -> {
-          try {
-            cluster.store.erase(extents);
-          } catch (IOException failure) {
-            throw new AssertionError(failure);
-          }
-        });
+    stored.forEach(extents -> {
+      try {
+        cluster.store.erase(extents);
+      } catch (IOException failure) {
+        throw new AssertionError(failure);
+      }
+    });
     cluster.compactAll();
     Set<Long> sizes = new HashSet<>();
     for (var disk : diskFolders()) {

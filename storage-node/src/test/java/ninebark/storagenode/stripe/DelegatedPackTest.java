@@ -200,10 +200,9 @@ class DelegatedPackTest {
 
   @Test
   void the_order_is_given_again_if_the_node_dies_before_it_answers() throws IOException {
-    events.add(
-        _ -> {
-          throw new DiskOfflineException("the node is offline");
-        });
+    events.add(_ -> {
+      throw new DiskOfflineException("the node is offline");
+    });
 
     var moved = pack();
 
@@ -215,18 +214,14 @@ class DelegatedPackTest {
   @Test
   void a_pack_is_erased_and_written_again_if_its_group_has_got_another_disk_meanwhile()
       throws IOException {
-    events.add(
-        order -> {
-          var group = order.groups().getFirst();
-          var other =
-              cluster.locations.stream().filter(place -> !group.uses(place.disk())).findFirst();
-          var changed = group.withMove(0, other.orElseThrow().disk());
-          cluster.map =
-              cluster.map.withGroups(
-                  cluster.map.groups().stream()
-                      .map(it -> it.equals(group) ? changed : it)
-                      .toList());
-        });
+    events.add(order -> {
+      var group = order.groups().getFirst();
+      var other = cluster.locations.stream().filter(place -> !group.uses(place.disk())).findFirst();
+      var changed = group.withMove(0, other.orElseThrow().disk());
+      cluster.map =
+          cluster.map.withGroups(
+              cluster.map.groups().stream().map(it -> it.equals(group) ? changed : it).toList());
+    });
 
     var moved = pack();
 
@@ -288,28 +283,26 @@ class DelegatedPackTest {
       throws IOException {
     var faults = new ArrayList<Event>();
     for (int shard : List.of(0, 3, 5, 6, 7)) {
-      faults.add(
-          order ->
-              rewrite(
-                  holder(order, shard),
-                  order.key(shard),
-                  UnaryOperator.identity(),
-                  DelegatedPackTest::changeUnnoticed));
+      faults.add(order ->
+          rewrite(
+              holder(order, shard),
+              order.key(shard),
+              UnaryOperator.identity(),
+              DelegatedPackTest::changeUnnoticed));
     }
     faults.add(order -> holder(order, 7).erase(List.of(order.key(7))));
-    faults.add(
-        order ->
-            rewrite(
-                holder(order, 2),
-                order.key(2),
-                label ->
-                    new ShardLabel(
-                        label.key(),
-                        label.scheme(),
-                        label.stripeLength(),
-                        label.shardBytes(),
-                        StripeOwner.ofPack(1)),
-                _ -> {}));
+    faults.add(order ->
+        rewrite(
+            holder(order, 2),
+            order.key(2),
+            label ->
+                new ShardLabel(
+                    label.key(),
+                    label.scheme(),
+                    label.stripeLength(),
+                    label.shardBytes(),
+                    StripeOwner.ofPack(1)),
+            _ -> {}));
     var packs = new HashSet<StripeId>();
 
     for (var fault : faults) {
@@ -343,10 +336,8 @@ class DelegatedPackTest {
     Function<Integer, String> node =
         shard -> cluster.map.location(disks.get(shard)).orElseThrow().node();
     onNode =
-        misreading(
-            key ->
-                key.stripe().equals(victim.stripe())
-                    && node.apply(key.shard()).equals(node.apply(0)));
+        misreading(key ->
+            key.stripe().equals(victim.stripe()) && node.apply(key.shard()).equals(node.apply(0)));
     onHolder = onNode;
 
     var moved = pack();

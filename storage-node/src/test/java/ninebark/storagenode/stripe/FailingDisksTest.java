@@ -292,12 +292,11 @@ class FailingDisksTest {
     var lost = loseLastShard(cluster.put(BYTES).getFirst());
     var unreachable = new PeerUnreachableException("no route to node-2");
     var runner =
-        new TaskRunner(
-            id ->
-                cluster
-                    .disks
-                    .disk(id)
-                    .map(disk -> FailingMethod.on(ShardDisk.class, disk, "label", unreachable)));
+        new TaskRunner(id ->
+            cluster
+                .disks
+                .disk(id)
+                .map(disk -> FailingMethod.on(ShardDisk.class, disk, "label", unreachable)));
 
     assertThatThrownBy(() -> runner.run(lost.target(), new DiskTask.Rebuild(List.of(lost))))
         .isSameAs(unreachable);

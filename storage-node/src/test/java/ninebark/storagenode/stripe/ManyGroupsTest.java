@@ -51,12 +51,11 @@ class ManyGroupsTest {
             .toList();
     var groups =
         IntStream.range(0, DISK_COUNT)
-            .mapToObj(
-                at ->
-                    new PlacementGroup(
-                        new GroupId(at),
-                        TestCluster.RS62,
-                        IntStream.range(at, at + WIDTH).mapToObj(ManyGroupsTest::id).toList()))
+            .mapToObj(at ->
+                new PlacementGroup(
+                    new GroupId(at),
+                    TestCluster.RS62,
+                    IntStream.range(at, at + WIDTH).mapToObj(ManyGroupsTest::id).toList()))
             .toList();
     return new ClusterMap(new UUID(1, 2), 1, disks, groups)
         .withCodes(Optional.of(ChosenCodes.NONE));

@@ -22,10 +22,8 @@ class OutliersTest {
 
   private final List<DiskLocation> disks =
       IntStream.range(0, 12)
-          .mapToObj(
-              i ->
-                  new DiskLocation(
-                      new DiskId(new UUID(0, i)), "m" + i / 4, "rack", "az" + i / 4, 1))
+          .mapToObj(i ->
+              new DiskLocation(new DiskId(new UUID(0, i)), "m" + i / 4, "rack", "az" + i / 4, 1))
           .toList();
   private final Outliers outliers = new Outliers(Duration.ofSeconds(5), Duration.ofMinutes(1));
   private final Set<DiskId> offline = new HashSet<>();

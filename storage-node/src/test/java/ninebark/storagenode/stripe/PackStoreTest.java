@@ -164,9 +164,8 @@ class PackStoreTest {
     var target = Packs.Target.of(cluster.map.groups(), false);
     var hasBegun = new AtomicBoolean();
     var second =
-        new FutureTask<>(
-            () ->
-                cluster.store.packs().write(blobs.subList(1, 2), target, _ -> hasBegun.set(true)));
+        new FutureTask<>(() ->
+            cluster.store.packs().write(blobs.subList(1, 2), target, _ -> hasBegun.set(true)));
     var thread = Thread.ofPlatform().unstarted(second);
 
     var first =

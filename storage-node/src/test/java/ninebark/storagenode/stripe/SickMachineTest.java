@@ -109,13 +109,12 @@ class SickMachineTest {
     scheme = chosen;
     var disks =
         IntStream.range(0, machineCount * drivesEach)
-            .mapToObj(
-                i ->
-                    cluster
-                        .locations
-                        .get(i)
-                        .onNode("m" + i / drivesEach, "az" + i / drivesEach)
-                        .withDrive(Drive.UNKNOWN))
+            .mapToObj(i ->
+                cluster
+                    .locations
+                    .get(i)
+                    .onNode("m" + i / drivesEach, "az" + i / drivesEach)
+                    .withDrive(Drive.UNKNOWN))
             .toList();
     var placed =
         (Placement.Result.Placed)
@@ -170,10 +169,8 @@ class SickMachineTest {
                           if (fault == Fault.HANGS) {
                             // A connection ends such a read after a while.
                             CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
-                                .execute(
-                                    () ->
-                                        onEnd.accept(
-                                            Optional.of(new IOException("no reply in time"))));
+                                .execute(() ->
+                                    onEnd.accept(Optional.of(new IOException("no reply in time"))));
                           }
                           return fault == Fault.HANGS;
                         }
@@ -386,9 +383,8 @@ class SickMachineTest {
     // Together, the packs are more than may be on the way to the disks.
     var uploads =
         writers.stream()
-            .map(
-                writer ->
-                    CompletableFuture.supplyAsync(() -> finish(writer), Thread::startVirtualThread))
+            .map(writer ->
+                CompletableFuture.supplyAsync(() -> finish(writer), Thread::startVirtualThread))
             .toList();
     assertThat(uploads).allMatch(upload -> Extent.length(upload.join()) == bytes.length);
   }

@@ -64,11 +64,10 @@ class SlowWriterTest {
         paused.getLast().write(ByteBuffer.wrap(bytes, 0, length));
       }
       var other = CompletableFuture.supplyAsync(() -> put(bytes));
-      Waiting.await(
-          () -> {
-            paused.forEach(StripeWriter::pause);
-            return other.isDone();
-          });
+      Waiting.await(() -> {
+        paused.forEach(StripeWriter::pause);
+        return other.isDone();
+      });
       assertThat(cluster.get(other.get(), 0, bytes.length)).isEqualTo(bytes);
 
       for (var writer : paused) {

@@ -426,11 +426,10 @@ class UploadPackTest {
       var buffers = cluster.store.packBuffers;
       assertThat(buffers.acquire(MEMORY_BYTES, false)).as("another upload is refused").isEmpty();
 
-      Waiting.await(
-          () -> {
-            writer.pause();
-            return buffers.usedBytes() == 0;
-          });
+      Waiting.await(() -> {
+        writer.pause();
+        return buffers.usedBytes() == 0;
+      });
 
       assertThatThrownBy(writer::finish)
           .isInstanceOf(IOException.class)

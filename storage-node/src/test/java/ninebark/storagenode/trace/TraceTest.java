@@ -40,12 +40,10 @@ class TraceTest {
   void other_threads_add_steps_to_the_request_that_started_them() throws Exception {
     var trace = Trace.local();
     var thread =
-        trace.call(
-            () ->
-                Thread.ofVirtual()
-                    .start(
-                        Trace.carry(
-                            () -> Trace.current().add(StepKind.MEMORY, "", 0, MILLISECOND))));
+        trace.call(() ->
+            Thread.ofVirtual()
+                .start(
+                    Trace.carry(() -> Trace.current().add(StepKind.MEMORY, "", 0, MILLISECOND))));
     thread.join();
     assertThat(trace.steps()).hasSize(1);
     assertThat(Trace.current().isRecording()).isFalse();

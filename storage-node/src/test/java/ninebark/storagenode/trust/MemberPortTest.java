@@ -52,11 +52,10 @@ class MemberPortTest {
     public String respond(String key, Optional<Credential> credential, String request) {
       if (request.equals("wait")) {
         waiting.countDown();
-        Uninterruptibly.await(
-            () -> {
-              released.await();
-              return true;
-            });
+        Uninterruptibly.await(() -> {
+          released.await();
+          return true;
+        });
       }
       return request;
     }

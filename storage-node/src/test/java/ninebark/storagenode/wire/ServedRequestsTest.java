@@ -29,13 +29,12 @@ class ServedRequestsTest {
     var isReading = new AtomicBoolean(true);
     var resumed = new Semaphore(0);
     var requests =
-        new ServedRequests(
-            on -> {
-              isReading.set(on);
-              if (on) {
-                resumed.release();
-              }
-            });
+        new ServedRequests(on -> {
+          isReading.set(on);
+          if (on) {
+            resumed.release();
+          }
+        });
     for (int i = 0; i < 3; i++) {
       while (!isReading.get()) {
         resumed.acquireUninterruptibly();

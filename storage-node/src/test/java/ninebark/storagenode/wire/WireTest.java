@@ -357,10 +357,9 @@ class WireTest {
   void a_request_of_a_newer_build_is_refused_and_the_connection_stays_open() throws Exception {
     var server = node(1, 0).server;
     var loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-    resources.add(
-        () -> {
-          var _ = loops.shutdownGracefully();
-        });
+    resources.add(() -> {
+      var _ = loops.shutdownGracefully();
+    });
     var client =
         new NodeClient(
             new StorageNodes.Address("node-1", server.address()),
@@ -497,14 +496,13 @@ class WireTest {
             security(sameCluster, "gateway-1", ProcessRole.GATEWAY),
             new ClusterSecurity.PlaintextOnLoopback())) {
       var nodes = connect(security);
-      await(
-          () ->
-              nodes
-                  .states()
-                  .getFirst()
-                  .offlineReason()
-                  .filter(reason -> !reason.contains("not reached"))
-                  .isPresent());
+      await(() ->
+          nodes
+              .states()
+              .getFirst()
+              .offlineReason()
+              .filter(reason -> !reason.contains("not reached"))
+              .isPresent());
       assertThat(nodes.diskLocations()).isEmpty();
     }
     assertThat(registry.get("ninebark.node.requests").counter().count()).isZero();
@@ -580,10 +578,9 @@ class WireTest {
     assertThatThrownBy(() -> tasks.run(far, new DiskTask.Copy(target.id(), other, other)))
         .isInstanceOf(ShardMissingException.class);
     running.remove(map.location(target.id()).orElseThrow().node()).stop();
-    await(
-        () ->
-            catchThrowable(() -> tasks.run(far, new DiskTask.Copy(target.id(), key, other)))
-                instanceof PeerUnreachableException);
+    await(() ->
+        catchThrowable(() -> tasks.run(far, new DiskTask.Copy(target.id(), key, other)))
+            instanceof PeerUnreachableException);
   }
 
   private String az(DiskId disk) {
@@ -607,11 +604,10 @@ class WireTest {
             loops,
             () -> Duration.ofHours(1),
             _ -> {});
-    resources.add(
-        () -> {
-          client.close();
-          loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly();
-        });
+    resources.add(() -> {
+      client.close();
+      loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly();
+    });
     client.start(Activity.constant());
     await(client::isUp);
     return client;
@@ -745,12 +741,11 @@ class WireTest {
     await(proceed::hasQueuedThreads);
     var stop =
         Thread.startVirtualThread(
-            new FutureTask<>(
-                () -> {
-                  server.drain(Deadline.after(TIMEOUT));
-                  running.remove("node-1").stop();
-                  return null;
-                }));
+            new FutureTask<>(() -> {
+              server.drain(Deadline.after(TIMEOUT));
+              running.remove("node-1").stop();
+              return null;
+            }));
     try {
       await(() -> stop.getState() == Thread.State.TIMED_WAITING);
       assertThatThrownBy(() -> disk.label(new ShardKey(new GroupId(0), new StripeId(1, 1), 0)))
@@ -774,14 +769,13 @@ class WireTest {
   void a_node_with_another_name_than_expected_is_not_used() throws Exception {
     node(1, 0, security("node-2", ProcessRole.STORAGE));
     var nodes = connect(security("gateway-1", ProcessRole.GATEWAY));
-    await(
-        () ->
-            nodes
-                .states()
-                .getFirst()
-                .offlineReason()
-                .filter(reason -> reason.contains("expected node-1"))
-                .isPresent());
+    await(() ->
+        nodes
+            .states()
+            .getFirst()
+            .offlineReason()
+            .filter(reason -> reason.contains("expected node-1"))
+            .isPresent());
     assertThat(nodes.diskLocations()).isEmpty();
   }
 
@@ -834,12 +828,9 @@ class WireTest {
             () -> plain.server(new InetSocketAddress(1), EnumSet.of(ProcessRole.GATEWAY)))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("loopback");
-    assertThatThrownBy(
-            () ->
-                plain.client(
-                    InetSocketAddress.createUnresolved("192.0.2.1", 1),
-                    "node-1",
-                    ProcessRole.STORAGE))
+    assertThatThrownBy(() ->
+            plain.client(
+                InetSocketAddress.createUnresolved("192.0.2.1", 1), "node-1", ProcessRole.STORAGE))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("loopback");
   }

@@ -60,11 +60,9 @@ record Alert(
     var critical = findings.stream().filter(one -> one.level() == Finding.Level.CRITICAL);
     return Stream.concat(findings.stream().limit(MAX_FINDINGS), critical.limit(1))
             .distinct()
-            .map(
-                one ->
-                    "%s: %s\nNext step: %s\n\n"
-                        .formatted(
-                            one.level(), textOf(one), line(one.remedy(), MAX_FINDING_LENGTH)))
+            .map(one ->
+                "%s: %s\nNext step: %s\n\n"
+                    .formatted(one.level(), textOf(one), line(one.remedy(), MAX_FINDING_LENGTH)))
             .collect(Collectors.joining())
         + "The console and 'ninebark status' show all findings and their details.";
   }

@@ -61,15 +61,14 @@ public record AlertEndpoints(Alerter alerter, Index index, SecretBox box, TestMe
     var rows = new ArrayList<AlertsView.Receiver>();
     var failures = alerter.failures();
     receivers()
-        .forEach(
-            (name, one) ->
-                rows.add(
-                    new AlertsView.Receiver(
-                        name,
-                        one.kind(),
-                        one.toString(),
-                        !alerter.isConfigured(name),
-                        Optional.ofNullable(failures.get(name)))));
+        .forEach((name, one) ->
+            rows.add(
+                new AlertsView.Receiver(
+                    name,
+                    one.kind(),
+                    one.toString(),
+                    !alerter.isConfigured(name),
+                    Optional.ofNullable(failures.get(name)))));
     var open = alerter.state().incidents().values();
     return new AlertsView(
         rows,
@@ -130,9 +129,8 @@ public record AlertEndpoints(Alerter alerter, Index index, SecretBox box, TestMe
         former
             .filter(one -> !former.equals(receiver) && one.kind() != ReceiverConfig.Kind.HEARTBEAT)
             .flatMap(one -> AlertSender.send(one, farewell))
-            .map(
-                _ ->
-                    ". It could not be told of that with its former settings, which needs no action");
+            .map(_ ->
+                ". It could not be told of that with its former settings, which needs no action");
     return Response.json(new AlertsView.Reply(name + ": " + verb + failure.orElse("")));
   }
 
@@ -161,9 +159,8 @@ public record AlertEndpoints(Alerter alerter, Index index, SecretBox box, TestMe
           (name, one) -> failures.put(name, threads.submit(() -> sendTest(name, one, alert))));
     }
     var lines = new ArrayList<String>();
-    failures.forEach(
-        (name, failure) ->
-            lines.add(name + ": " + failure.resultNow().orElse("has accepted the test message")));
+    failures.forEach((name, failure) ->
+        lines.add(name + ": " + failure.resultNow().orElse("has accepted the test message")));
     return failures.values().stream().allMatch(failure -> failure.resultNow().isEmpty())
         ? Response.json(new AlertsView.Reply(String.join("\n", lines)))
         : Response.error(409, String.join("\n", lines));

@@ -71,23 +71,22 @@ record AlertState(
   AlertState withPartOf(String gateway, AlertState own) {
     var merged = new HashMap<>(incidents);
     merged.replaceAll((_, incident) -> incident.withMarks(gateway, Set.of()));
-    own.incidents.forEach(
-        (topic, its) -> {
-          var shared =
-              merged.getOrDefault(
-                  topic,
-                  new Incident(its.headline, its.since, its.announced, Map.of(), its.incarnations));
-          var newer = shared.announced.isAfter(its.announced) ? shared : its;
-          merged.put(
+    own.incidents.forEach((topic, its) -> {
+      var shared =
+          merged.getOrDefault(
               topic,
-              new Incident(
-                      newer.headline,
-                      shared.since,
-                      newer.announced,
-                      shared.witnesses,
-                      newer.incarnations)
-                  .withMarks(gateway, its.marksOf(gateway)));
-        });
+              new Incident(its.headline, its.since, its.announced, Map.of(), its.incarnations));
+      var newer = shared.announced.isAfter(its.announced) ? shared : its;
+      merged.put(
+          topic,
+          new Incident(
+                  newer.headline,
+                  shared.since,
+                  newer.announced,
+                  shared.witnesses,
+                  newer.incarnations)
+              .withMarks(gateway, its.marksOf(gateway)));
+    });
     merged.values().removeIf(incident -> incident.witnesses.isEmpty());
     var waiting = new ArrayList<>(outbox);
     waiting.removeIf(one -> one.sender.equals(gateway));

@@ -241,14 +241,13 @@ final class AlertStorage {
       throw new IOException("an earlier call has not returned");
     }
     var task =
-        new FutureTask<>(
-            () -> {
-              try {
-                return call.call();
-              } finally {
-                permit.release();
-              }
-            });
+        new FutureTask<>(() -> {
+          try {
+            return call.call();
+          } finally {
+            permit.release();
+          }
+        });
     Thread.ofVirtual().name("alerts").start(task);
     try {
       return task.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);

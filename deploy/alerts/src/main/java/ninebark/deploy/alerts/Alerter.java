@@ -260,12 +260,11 @@ public final class Alerter implements Worker.Owner, AutoCloseable {
     var called = new TreeMap<>(receivers);
     called.values().removeIf(one -> !isDue || one.kind() != ReceiverConfig.Kind.HEARTBEAT);
     heartbeatFailures.keySet().retainAll(called.keySet());
-    called.forEach(
-        (name, receiver) ->
-            AlertSender.send(receiver, notice("heartbeat", ""))
-                .ifPresentOrElse(
-                    reason -> heartbeatFailures.put(name, reason),
-                    () -> heartbeatFailures.remove(name)));
+    called.forEach((name, receiver) ->
+        AlertSender.send(receiver, notice("heartbeat", ""))
+            .ifPresentOrElse(
+                reason -> heartbeatFailures.put(name, reason),
+                () -> heartbeatFailures.remove(name)));
     return called.isEmpty() ? INTERVAL : heartbeat.dueIn(HEARTBEAT_INTERVAL);
   }
 

@@ -117,9 +117,8 @@ final class Incidents {
   void observe(List<Finding> all, Map<String, Incident> open, Duration elapsed) {
     var step = Collections.min(List.of(elapsed, MAX_STEP));
     findings = all.stream().filter(one -> AlertRule.of(one) != AlertRule.NONE).toList();
-    plannedStops.forEach(
-        (name, timer) ->
-            timer.advance(findings.stream().anyMatch(one -> isAbsenceOf(name, one)), step));
+    plannedStops.forEach((name, timer) ->
+        timer.advance(findings.stream().anyMatch(one -> isAbsenceOf(name, one)), step));
     plannedStops.values().removeIf(timer -> timer.absent.compareTo(RETURN_TIME) >= 0);
     var seen = new HashMap<Mark, Set<AlertRule>>();
     for (var one : findings) {
@@ -144,15 +143,14 @@ final class Incidents {
     watched.forEach(mark -> timers.computeIfAbsent(mark, _ -> new MarkTimer()));
     boolean isIncomplete = findings.stream().anyMatch(AlertRule::hidesOthers);
     var kept = keptOpen(all, open);
-    timers.forEach(
-        (mark, timer) -> {
-          boolean mayBeHidden =
-              kept.contains(mark) || (isIncomplete && !mark.topic.equals(AlertRule.FAULTS));
-          timer.advance(
-              seen.getOrDefault(mark, Set.of()),
-              mayBeHidden && !seen.containsKey(mark) ? Duration.ZERO : step,
-              AlertRule.clearingTime(mark.topic));
-        });
+    timers.forEach((mark, timer) -> {
+      boolean mayBeHidden =
+          kept.contains(mark) || (isIncomplete && !mark.topic.equals(AlertRule.FAULTS));
+      timer.advance(
+          seen.getOrDefault(mark, Set.of()),
+          mayBeHidden && !seen.containsKey(mark) ? Duration.ZERO : step,
+          AlertRule.clearingTime(mark.topic));
+    });
     followAnnouncements(open, elapsed);
   }
 
@@ -186,18 +184,15 @@ final class Incidents {
   private void followAnnouncements(Map<String, Incident> open, Duration elapsed) {
     ages.keySet().retainAll(open.values().stream().map(Incident::announced).toList());
     ages.replaceAll((_, age) -> age.plus(elapsed));
-    open.forEach(
-        (topic, incident) -> {
-          // A fault that is a warning for the others is often critical for its own machine.
-          for (var name : List.of(AlertRule.CRITICAL, AlertRule.FULL_INDEX)) {
-            var own = timers.get(new Mark(topic, name));
-            if (own != null
-                && own.present.isPositive()
-                && !ages.containsKey(incident.announced())) {
-              own.isCovered = true;
-            }
-          }
-        });
+    open.forEach((topic, incident) -> {
+      // A fault that is a warning for the others is often critical for its own machine.
+      for (var name : List.of(AlertRule.CRITICAL, AlertRule.FULL_INDEX)) {
+        var own = timers.get(new Mark(topic, name));
+        if (own != null && own.present.isPositive() && !ages.containsKey(incident.announced())) {
+          own.isCovered = true;
+        }
+      }
+    });
     open.values().forEach(incident -> ages.putIfAbsent(incident.announced(), Duration.ZERO));
   }
 
@@ -220,10 +215,8 @@ final class Incidents {
   private boolean isExcused(Finding finding) {
     var away =
         plannedStops.entrySet().stream()
-            .filter(
-                stop ->
-                    stop.getValue().isPresent
-                        && stop.getValue().present.compareTo(RESTART_TIME) < 0)
+            .filter(stop ->
+                stop.getValue().isPresent && stop.getValue().present.compareTo(RESTART_TIME) < 0)
             .map(Map.Entry::getKey)
             .toList();
     return switch (AlertRule.of(finding)) {
@@ -341,16 +334,15 @@ final class Incidents {
     }
     var outcomes = new ArrayList<String>();
     new TreeMap<>(ended.incarnations())
-        .forEach(
-            (name, before) ->
-                outcomes.add(
-                    "disk "
-                        + name
-                        + (!incarnations.containsKey(name)
-                            ? " was removed, and other disks hold its data"
-                            : before.equals(incarnations.get(name))
-                                ? " works again with the same drive"
-                                : " was replaced, and its data is rebuilt")));
+        .forEach((name, before) ->
+            outcomes.add(
+                "disk "
+                    + name
+                    + (!incarnations.containsKey(name)
+                        ? " was removed, and other disks hold its data"
+                        : before.equals(incarnations.get(name))
+                            ? " works again with the same drive"
+                            : " was replaced, and its data is rebuilt")));
     return String.join("; ", outcomes);
   }
 
@@ -380,16 +372,15 @@ final class Incidents {
   private Optional<Finding> findNews(
       String topic, Set<String> known, boolean areProblemsExplained) {
     var due = new HashSet<String>();
-    timers.forEach(
-        (mark, timer) -> {
-          if (mark.topic.equals(topic)
-              && timer.isDue
-              && !timer.isCovered
-              && !(areProblemsExplained && mark.name.startsWith(AlertRule.PROBLEM))
-              && !known.contains(mark.name)) {
-            due.add(mark.name);
-          }
-        });
+    timers.forEach((mark, timer) -> {
+      if (mark.topic.equals(topic)
+          && timer.isDue
+          && !timer.isCovered
+          && !(areProblemsExplained && mark.name.startsWith(AlertRule.PROBLEM))
+          && !known.contains(mark.name)) {
+        due.add(mark.name);
+      }
+    });
     return findingsOf(topic).stream()
         .filter(one -> !isExcused(one) && !Collections.disjoint(AlertRule.marks(one), due))
         .findFirst();
@@ -407,16 +398,13 @@ final class Incidents {
       }
     }
     own.removeIf(name -> isCleared(new Mark(topic, name)));
-    timers.forEach(
-        (mark, timer) -> {
-          if (mark.topic.equals(topic)
-              && timer.isPresent
-              && (announces
-                  || known.contains(mark.name)
-                  || (timer.isCovered && !known.isEmpty()))) {
-            own.add(mark.name);
-          }
-        });
+    timers.forEach((mark, timer) -> {
+      if (mark.topic.equals(topic)
+          && timer.isPresent
+          && (announces || known.contains(mark.name) || (timer.isCovered && !known.isEmpty()))) {
+        own.add(mark.name);
+      }
+    });
     return incident.withMarks(self, own);
   }
 

@@ -69,7 +69,8 @@ class AllClearTest {
     var stored =
         """
         {"headline": "disk /mnt/d4 is offline", "since": "1970-01-01T00:00:00Z", "announced": "1970-01-01T00:00:00Z",
-         "witnesses": {"a": ["faults"]}}""";
+         "witnesses": {"a": ["faults"]}}\
+        """;
     open = Map.of("faults", AdminJson.read(stored, AlertState.Incident.class));
     run(Map.of("/mnt/d4", "new"));
     assertThat(sent.getLast().title())

@@ -85,12 +85,11 @@ public record ClaimView(
         claim.notCounted(),
         claim.implausible(),
         claim.waterfall().steps().stream()
-            .map(
-                step ->
-                    new Step(
-                        step.cause().label(),
-                        step.counted(),
-                        Loss.of(step.lossPerYear(), step.nines())))
+            .map(step ->
+                new Step(
+                    step.cause().label(),
+                    step.counted(),
+                    Loss.of(step.lossPerYear(), step.nines())))
             .toList());
   }
 }

@@ -162,12 +162,11 @@ record DriveRisks(
     var alike =
         groups.stream()
             .collect(
-                Collectors.groupingBy(
-                    group ->
-                        group.holders().stream()
-                            .collect(
-                                Collectors.toMap(
-                                    one -> one.drive().name(), StripeSpread.Holder::shardCount))));
+                Collectors.groupingBy(group ->
+                    group.holders().stream()
+                        .collect(
+                            Collectors.toMap(
+                                one -> one.drive().name(), StripeSpread.Holder::shardCount))));
     Map<List<Object>, Double> known = new HashMap<>();
     double sum = 0;
     double largest = 0;

@@ -174,16 +174,14 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
       } else {
         earlierSchemes =
             index.query(new Query.ReadLedgerTotals()).groups().stream()
-                .flatMap(
-                    total ->
-                        map
-                            .group(total.group())
-                            .filter(
-                                group ->
-                                    total.blobBytes() > total.deletedBytes()
-                                        || (total.stripeCount() > 0
-                                            && map.isWeakerThanUploads(group.scheme(), uploads)))
-                            .stream())
+                .flatMap(total ->
+                    map
+                        .group(total.group())
+                        .filter(group ->
+                            total.blobBytes() > total.deletedBytes()
+                                || (total.stripeCount() > 0
+                                    && map.isWeakerThanUploads(group.scheme(), uploads)))
+                        .stream())
                 .map(PlacementGroup::scheme)
                 .filter(unused::contains)
                 .collect(Collectors.toSet());
@@ -307,11 +305,10 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
               : same.stream().map(LiveClaims.ClassClaim::name).collect(Collectors.joining(", "));
       new GoalAdvice(now, one, config)
           .text()
-          .ifPresent(
-              advice ->
-                  below.add(
-                      new DurabilityStatus.Shortfall(
-                          names, one.nines(), new Nines(one.goal()), advice)));
+          .ifPresent(advice ->
+              below.add(
+                  new DurabilityStatus.Shortfall(
+                      names, one.nines(), new Nines(one.goal()), advice)));
     }
     var rebuildTime =
         claims.stream()

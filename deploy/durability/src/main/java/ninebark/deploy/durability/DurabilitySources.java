@@ -80,11 +80,10 @@ public record DurabilitySources(
 
   private Duration actualScrubInterval() {
     return scrubber.scrub().status().disks().stream()
-        .flatMap(
-            disk ->
-                Stream.of(
-                    delays.scrub.interval(disks.deviceClass(disk.disk())),
-                    Duration.between(disk.oldestUnverified(), clock.instant())))
+        .flatMap(disk ->
+            Stream.of(
+                delays.scrub.interval(disks.deviceClass(disk.disk())),
+                Duration.between(disk.oldestUnverified(), clock.instant())))
         .max(Duration::compareTo)
         .orElse(delays.scrub.longestInterval());
   }

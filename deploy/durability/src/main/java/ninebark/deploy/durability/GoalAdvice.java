@@ -166,10 +166,9 @@ record GoalAdvice(
         .filter(
             time -> reachesGoalWith(loss(snapshot, config.withReplacementTime(time), this::placed)))
         .findFirst()
-        .map(
-            time ->
-                "keep a spare drive, replace a failed one within %s, and set durability.replacement-time to that"
-                    .formatted(Amounts.span(time)));
+        .map(time ->
+            "keep a spare drive, replace a failed one within %s, and set durability.replacement-time to that"
+                .formatted(Amounts.span(time)));
   }
 
   /** Returns the fewest additional disks, and the cheapest scheme if another is needed. */
@@ -190,10 +189,8 @@ record GoalAdvice(
         var other = new StripeKind(scheme, kind.deviceClass(), kind.compression());
         if (fits(scheme, grown.rebuilds())
             && sample(tree, scheme)
-                .filter(
-                    spreads ->
-                        reachesGoalWith(
-                            LiveClaims.risks(grown, other, config).loss(scheme, spreads)))
+                .filter(spreads ->
+                    reachesGoalWith(LiveClaims.risks(grown, other, config).loss(scheme, spreads)))
                 .isPresent()) {
           return Optional.of(
               "%sset the scheme of the class to %s, with %s of usable space"

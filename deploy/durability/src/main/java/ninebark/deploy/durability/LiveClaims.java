@@ -210,10 +210,8 @@ final class LiveClaims {
     boolean needsSecondSite() {
       return ninesWithAzLoss().filter(nines -> nines.value() < goal).isPresent()
           && olderAzRisk()
-              .filter(
-                  risk ->
-                      risk.throughTwoAzs
-                          > (risk.lossPerYear + indexLossPerYear + keyLossPerYear) / 2)
+              .filter(risk ->
+                  risk.throughTwoAzs > (risk.lossPerYear + indexLossPerYear + keyLossPerYear) / 2)
               .isPresent();
     }
 
@@ -302,11 +300,9 @@ final class LiveClaims {
     return snapshot
         .map
         .activeDomains()
-        .only(
-            disk ->
-                !snapshot.map.failed().contains(disk.disk())
-                    && (kind.deviceClass().isEmpty()
-                        || disk.deviceClass().equals(kind.deviceClass())));
+        .only(disk ->
+            !snapshot.map.failed().contains(disk.disk())
+                && (kind.deviceClass().isEmpty() || disk.deviceClass().equals(kind.deviceClass())));
   }
 
   static DriveRisks risks(Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
@@ -394,9 +390,8 @@ final class LiveClaims {
     var complete = spreads(snapshot, kind);
     var present =
         groups.stream()
-            .flatMap(
-                group ->
-                    StripeSpread.weakest(group, snapshot.map.domains(), snapshot.isAbsent).stream())
+            .flatMap(group ->
+                StripeSpread.weakest(group, snapshot.map.domains(), snapshot.isAbsent).stream())
             .toList();
     int redundancy =
         groups.stream()
@@ -419,10 +414,8 @@ final class LiveClaims {
         loss,
         scheme.m() - redundancy,
         azRisk(snapshot, kind, present, config)
-            .map(
-                risk ->
-                    new AzRisk(
-                        Math.max(loss, risk.lossPerYear), risk.throughTwoAzs, risk.spareDrives)),
+            .map(risk ->
+                new AzRisk(Math.max(loss, risk.lossPerYear), risk.throughTwoAzs, risk.spareDrives)),
         groups.size());
   }
 
@@ -511,12 +504,11 @@ final class LiveClaims {
     return groups.stream()
         .map(group -> shardsPerAz(map, group.disks()))
         .max(Comparator.comparingInt(List::getFirst))
-        .map(
-            used -> {
-              var perAz = new ArrayList<>(used);
-              perAz.addAll(Collections.nCopies(azCount - used.size(), 0));
-              return AzLayout.of(redundancy, perAz);
-            });
+        .map(used -> {
+          var perAz = new ArrayList<>(used);
+          perAz.addAll(Collections.nCopies(azCount - used.size(), 0));
+          return AzLayout.of(redundancy, perAz);
+        });
   }
 
   /**
@@ -533,11 +525,9 @@ final class LiveClaims {
     return buckets.stream()
         .filter(bucket -> bucket.objectCount > 0)
         .max(Comparator.comparingLong(bucket -> bucket.maxStripes(stripeBytes)))
-        .flatMap(
-            bucket ->
-                weakest.map(
-                    one ->
-                        worst(bucket.name, bucket.maxStripes(stripeBytes), one, snapshot, config)));
+        .flatMap(bucket ->
+            weakest.map(
+                one -> worst(bucket.name, bucket.maxStripes(stripeBytes), one, snapshot, config)));
   }
 
   /**
@@ -575,12 +565,11 @@ final class LiveClaims {
       Snapshot snapshot, StripeKind kind, double stripes, DurabilityConfig config) {
     var weakest =
         snapshot.map.groups(kind).stream()
-            .map(
-                group ->
-                    Collections.min(
-                        StripeSpread.weakest(group, snapshot.map.domains(), snapshot.isAbsent),
-                        Comparator.comparingInt(StripeSpread::survivedDrives)
-                            .thenComparingInt(StripeSpread::spareShards)))
+            .map(group ->
+                Collections.min(
+                    StripeSpread.weakest(group, snapshot.map.domains(), snapshot.isAbsent),
+                    Comparator.comparingInt(StripeSpread::survivedDrives)
+                        .thenComparingInt(StripeSpread::spareShards)))
             .toList();
     return risks(snapshot, kind, config).events(weakest, stripes);
   }

@@ -105,10 +105,8 @@ public record LiveView(
             .toList(),
         remoteClasses,
         new TreeMap<>(snapshot.waitingByRemainingRedundancy()),
-        worst.map(
-            one ->
-                new Bucket(
-                    one.name(), one.maxStripes(), one.nines().value(), one.stripesPerLoss())));
+        worst.map(one ->
+            new Bucket(one.name(), one.maxStripes(), one.nines().value(), one.stripesPerLoss())));
   }
 
   private static StorageClass storageClass(
@@ -180,26 +178,22 @@ public record LiveView(
                 "state")
             : new Table("storage class", "scheme", "nines", "when full", "goal", "state");
     alike(one -> List.of(one.scheme, one.nines, one.ninesWithAzLoss, one.missingShards))
-        .forEach(
-            same -> {
-              var one =
-                  same.stream()
-                      .max(Comparator.comparingDouble(each -> each.goalNines))
-                      .orElseThrow();
-              var row = new ArrayList<>(List.of(names(same), one.scheme, tenths(one.nines)));
-              row.add(tenths(one.ninesWhenFull));
-              if (hasAzs) {
-                row.add(one.ninesWithAzLoss.map(LiveView::tenths).orElse("-"));
-              }
-              row.add(one.goalNines > 0 ? tenths(one.goalNines) : "none");
-              row.add(
-                  (one.belowGoal ? "BELOW THE GOAL" : "ok")
-                      + (one.missingShards == 0
-                          ? ""
-                          : ", some stripes may miss "
-                              + Amounts.count(one.missingShards, "shard")));
-              table.row(row.toArray());
-            });
+        .forEach(same -> {
+          var one =
+              same.stream().max(Comparator.comparingDouble(each -> each.goalNines)).orElseThrow();
+          var row = new ArrayList<>(List.of(names(same), one.scheme, tenths(one.nines)));
+          row.add(tenths(one.ninesWhenFull));
+          if (hasAzs) {
+            row.add(one.ninesWithAzLoss.map(LiveView::tenths).orElse("-"));
+          }
+          row.add(one.goalNines > 0 ? tenths(one.goalNines) : "none");
+          row.add(
+              (one.belowGoal ? "BELOW THE GOAL" : "ok")
+                  + (one.missingShards == 0
+                      ? ""
+                      : ", some stripes may miss " + Amounts.count(one.missingShards, "shard")));
+          table.row(row.toArray());
+        });
     var text =
         new StringBuilder(table.text())
             .append(
@@ -212,9 +206,8 @@ public record LiveView(
     classes.stream()
         .flatMap(one -> one.adviceForAzLoss.stream())
         .distinct()
-        .forEach(
-            advice ->
-                text.append("The figure with AZ loss is below the goal: %s.%n".formatted(advice)));
+        .forEach(advice ->
+            text.append("The figure with AZ loss is below the goal: %s.%n".formatted(advice)));
     for (var same : alike(StorageClass::arithmetic)) {
       text.append(same.size() == classes.size() ? "\n" : "\n" + names(same) + "\n")
           .append(same.getFirst().arithmetic);
@@ -227,15 +220,14 @@ public record LiveView(
             """
             Not counted: drives of one machine that fail together, software faults and operator errors.
             """);
-    worstBucket.ifPresent(
-        worst ->
-            text.append(
-                "Lowest durability: bucket %s with up to %s, %s nines that nothing in it is lost within a year; the mean loss takes at most %s.%n"
-                    .formatted(
-                        worst.bucket,
-                        Amounts.count(worst.maxStripes, "stripe"),
-                        tenths(worst.nines),
-                        Amounts.count(Math.round(worst.stripesPerLoss), "stripe"))));
+    worstBucket.ifPresent(worst ->
+        text.append(
+            "Lowest durability: bucket %s with up to %s, %s nines that nothing in it is lost within a year; the mean loss takes at most %s.%n"
+                .formatted(
+                    worst.bucket,
+                    Amounts.count(worst.maxStripes, "stripe"),
+                    tenths(worst.nines),
+                    Amounts.count(Math.round(worst.stripesPerLoss), "stripe"))));
     return text.append(
             explain ? cards() : "For all inputs: 'ninebark durability --live --explain'\n")
         .toString();

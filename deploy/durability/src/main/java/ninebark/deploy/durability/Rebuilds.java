@@ -123,14 +123,13 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured, do
     double perByte = (double) shardCount / Math.max(1, disks.stream().mapToLong(Disk::bytes).sum());
     return new Rebuilds(
         disks.stream()
-            .map(
-                disk ->
-                    new Disk(
-                        disk.label,
-                        disk.deviceClass,
-                        disk.bytes,
-                        disk.freeBytes,
-                        Math.round(perByte * (double) disk.bytes)))
+            .map(disk ->
+                new Disk(
+                    disk.label,
+                    disk.deviceClass,
+                    disk.bytes,
+                    disk.freeBytes,
+                    Math.round(perByte * (double) disk.bytes)))
             .toList(),
         measured,
         countedShare);

@@ -365,14 +365,13 @@ class LiveClaimsTest {
     assertThat(claims.stream().map(one -> one.first().groupCount())).containsExactly(1, 2);
     assertThat(
             claims.stream()
-                .map(
-                    one ->
-                        one.first()
-                            .claim()
-                            .assumptions()
-                            .layout()
-                            .orElseThrow()
-                            .remainingRedundancyWithoutWorst()))
+                .map(one ->
+                    one.first()
+                        .claim()
+                        .assumptions()
+                        .layout()
+                        .orElseThrow()
+                        .remainingRedundancyWithoutWorst()))
         .containsExactly(0, -1);
   }
 

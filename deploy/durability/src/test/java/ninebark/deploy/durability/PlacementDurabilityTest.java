@@ -32,14 +32,13 @@ class PlacementDurabilityTest {
   /** Creates one disk per node; the nodes of an AZ are consecutive. */
   private static List<DiskLocation> topology(int azCount, int nodesPerAz) {
     return IntStream.range(0, azCount * nodesPerAz)
-        .mapToObj(
-            node ->
-                new DiskLocation(
-                    new DiskId(new UUID(0, node)),
-                    "node-" + node,
-                    "rack-" + node / 5,
-                    "az-" + node / nodesPerAz,
-                    1L << 40))
+        .mapToObj(node ->
+            new DiskLocation(
+                new DiskId(new UUID(0, node)),
+                "node-" + node,
+                "rack-" + node / 5,
+                "az-" + node / nodesPerAz,
+                1L << 40))
         .toList();
   }
 

@@ -29,9 +29,8 @@ public final class DiskConsent {
     public String text(boolean isAccepted) {
       var options = JoinReview.options(JoinReview.losses(result).keySet());
       return drives.stream()
-              .map(
-                  drive ->
-                      "New:    %s, %s%n".formatted(drive, Amounts.bytes(drive.capacityBytes())))
+              .map(drive ->
+                  "New:    %s, %s%n".formatted(drive, Amounts.bytes(drive.capacityBytes())))
               .collect(Collectors.joining())
           + result.text()
           + (isAccepted

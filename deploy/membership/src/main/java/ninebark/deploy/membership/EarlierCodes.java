@@ -129,10 +129,9 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
     }
     var inTheWay =
         unused.stream()
-            .filter(
-                group ->
-                    !Collections.disjoint(map.draining(), group.disks())
-                        || map.isWeakerThanUploads(group.scheme(), classes.uploadSchemes()))
+            .filter(group ->
+                !Collections.disjoint(map.draining(), group.disks())
+                    || map.isWeakerThanUploads(group.scheme(), classes.uploadSchemes()))
             .map(PlacementGroup::scheme)
             .collect(Collectors.toSet());
     return unused.stream().filter(group -> inTheWay.contains(group.scheme())).toList();

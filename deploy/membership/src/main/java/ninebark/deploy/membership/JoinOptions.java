@@ -220,10 +220,9 @@ public record JoinOptions(
         .filter(own -> own instanceof Inet4Address && !own.isLoopbackAddress())
         .map(InetAddress::getHostAddress)
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IOException(
-                    "found no network address of this machine; name it with --own-address for 'node invite', or with --cluster-address for 'server'"));
+        .orElseThrow(() ->
+            new IOException(
+                "found no network address of this machine; name it with --own-address for 'node invite', or with --cluster-address for 'server'"));
   }
 
   /** Omits the secret. */

@@ -200,11 +200,10 @@ public final class Joining implements MemberPort.Handler {
       // Its service may still have the options with which it once joined.
       options
           .token()
-          .ifPresent(
-              _ ->
-                  LOG.warn(
-                      "the token is ignored, because this machine has become a single server; remove --join or {}",
-                      JoinOptions.TOKEN_VARIABLE));
+          .ifPresent(_ ->
+              LOG.warn(
+                  "the token is ignored, because this machine has become a single server; remove --join or {}",
+                  JoinOptions.TOKEN_VARIABLE));
       return true;
     }
     if (options.token().isPresent()) {

@@ -37,9 +37,8 @@ public final class LastMember {
   static boolean isLeftAlone(Membership own, Instant now) {
     var unfinishedJoins =
         own.invitations().stream()
-            .filter(
-                one ->
-                    one.usedBy().filter(key -> own.machines().withKey(key).isEmpty()).isPresent())
+            .filter(one ->
+                one.usedBy().filter(key -> own.machines().withKey(key).isEmpty()).isPresent())
             .toList();
     return own.stage() == Membership.Stage.MEMBER
         && own.machines().members().equals(List.of(own.self()))

@@ -43,13 +43,12 @@ public final class LinkSurvey {
     return new Links(
         nodes.contacts().stream()
             .filter(contact -> targets.contains(contact.node()) && !contact.node().equals(self))
-            .map(
-                contact ->
-                    new Links.Link(
-                        self,
-                        contact.node(),
-                        contact.roundTrip().map(TimeUnit.MICROSECONDS::convert),
-                        contact.age().toSeconds()))
+            .map(contact ->
+                new Links.Link(
+                    self,
+                    contact.node(),
+                    contact.roundTrip().map(TimeUnit.MICROSECONDS::convert),
+                    contact.age().toSeconds()))
             .toList());
   }
 

@@ -178,10 +178,9 @@ public record ListChanges(
         .filter(group -> !empty.contains(group.id()))
         .filter(group -> ShardVerification.guaranteedRedundancy(group, isAbsent) < 0)
         .findAny()
-        .map(
-            _ ->
-                "some objects cannot be read now, and %s may have their shards. Bring it or the other offline drives back; if it will never return, add --force"
-                    .formatted(name));
+        .map(_ ->
+            "some objects cannot be read now, and %s may have their shards. Bring it or the other offline drives back; if it will never return, add --force"
+                .formatted(name));
   }
 
   private boolean isAbsent(ClusterMap map, DiskId id) {

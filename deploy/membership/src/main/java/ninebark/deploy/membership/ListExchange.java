@@ -93,11 +93,10 @@ final class ListExchange {
     var guesses =
         known.stream()
             .filter(member -> !replies.containsKey(member))
-            .flatMap(
-                silent ->
-                    unexplained.stream()
-                        .filter(at -> !at.equals(silent.address()))
-                        .map(at -> silent.changed(at, silent.roles(), silent.version())))
+            .flatMap(silent ->
+                unexplained.stream()
+                    .filter(at -> !at.equals(silent.address()))
+                    .map(at -> silent.changed(at, silent.roles(), silent.version())))
             .toList();
     replies.putAll(greet(guesses, greeting));
     var copies = new HashMap<String, Machines>();
@@ -192,11 +191,8 @@ final class ListExchange {
     var replies = new LinkedHashMap<Machine, MemberReply>();
     askEach(members, one -> client.ask(one, keys, request))
         .forEach((member, reply) -> reply.ifPresent(present -> replies.put(member, present)));
-    replies.forEach(
-        (member, reply) ->
-            reply
-                .machines()
-                .ifPresent(_ -> announced.put(member.key(), greeting.self().version())));
+    replies.forEach((member, reply) ->
+        reply.machines().ifPresent(_ -> announced.put(member.key(), greeting.self().version())));
     return replies;
   }
 

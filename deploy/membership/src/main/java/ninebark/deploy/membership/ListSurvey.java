@@ -92,16 +92,15 @@ final class ListSurvey {
             .map(Machine::name)
             .collect(Collectors.toSet());
     var found = new HashMap<String, MembersView.Copy>();
-    replies.forEach(
-        (member, reply) -> {
-          var copy = compare(member, list, reply);
-          if (isIndexRead && copy.state() == MembersView.State.SAME) {
-            agreed.put(member.key(), Deadline.after(AGREEMENT_LIFETIME));
-          } else if (isIndexRead && copy.state() == MembersView.State.DIFFERENT) {
-            found.put(member.key(), copy);
-            differing.putIfAbsent(member.key(), Deadline.after(GRACE_TIME));
-          }
-        });
+    replies.forEach((member, reply) -> {
+      var copy = compare(member, list, reply);
+      if (isIndexRead && copy.state() == MembersView.State.SAME) {
+        agreed.put(member.key(), Deadline.after(AGREEMENT_LIFETIME));
+      } else if (isIndexRead && copy.state() == MembersView.State.DIFFERENT) {
+        found.put(member.key(), copy);
+        differing.putIfAbsent(member.key(), Deadline.after(GRACE_TIME));
+      }
+    });
     differing.keySet().retainAll(found.keySet());
     found.keySet().removeIf(key -> !differing.get(key).left().isZero());
     differences = List.copyOf(found.values());
@@ -131,11 +130,10 @@ final class ListSurvey {
     var entries = ofIndex.byKey();
     var misplaced =
         copy.members().stream()
-            .filter(
-                one ->
-                    Optional.ofNullable(entries.get(one.key()))
-                        .filter(real -> real.version() < one.version())
-                        .isPresent())
+            .filter(one ->
+                Optional.ofNullable(entries.get(one.key()))
+                    .filter(real -> real.version() < one.version())
+                    .isPresent())
             .toList();
     return names("it also trusts ", copy.trustedBeyond(ofIndex))
         .or(() -> names("it does not trust ", ofIndex.trustedBeyond(copy)))

@@ -69,9 +69,8 @@ public record Machine(
     require(
         NAME, name, "name of a machine", "1 to 63 letters, digits, dots, dashes and underscores");
     require(NAME, az, "AZ", "1 to 63 letters, digits, dots, dashes and underscores");
-    rack.ifPresent(
-        text ->
-            require(NAME, text, "rack", "1 to 63 letters, digits, dots, dashes and underscores"));
+    rack.ifPresent(text ->
+        require(NAME, text, "rack", "1 to 63 letters, digits, dots, dashes and underscores"));
     require(HOST, host, "address of a machine", "a host name or an IPv4 address");
     if (port < 1 || port > MAX_PORT || host.equals("0.0.0.0")) {
       throw new IllegalArgumentException(

@@ -125,21 +125,19 @@ public record Machines(List<Machine> all) {
     var member = entry.filter(known -> !known.isRemoved());
     return member
         .filter(known -> claimed.version() > known.version())
-        .map(
-            known ->
-                known
-                    .changed(
-                        claimed.address(),
-                        known.holdsKeys() ? claimed.roles() : known.roles(),
-                        claimed.version())
-                    .inRack(claimed.rack()))
+        .map(known ->
+            known
+                .changed(
+                    claimed.address(),
+                    known.holdsKeys() ? claimed.roles() : known.roles(),
+                    claimed.version())
+                .inRack(claimed.rack()))
         // A gateway of release 0.4.0 takes the version of a claim, but drops its rack.
-        .or(
-            () ->
-                member
-                    .filter(known -> claimed.version() == known.version())
-                    .filter(known -> known.rack().isEmpty() && claimed.rack().isPresent())
-                    .map(known -> known.inRack(claimed.rack())));
+        .or(() ->
+            member
+                .filter(known -> claimed.version() == known.version())
+                .filter(known -> known.rack().isEmpty() && claimed.rack().isPresent())
+                .map(known -> known.inRack(claimed.rack())));
   }
 
   /** Adds a machine, unless its name was just taken or the index has no place for its replica. */
@@ -180,14 +178,13 @@ public record Machines(List<Machine> all) {
   public Roster roster(Map<String, Instant> maintenance) {
     return new Roster(
         members().stream()
-            .map(
-                one ->
-                    new Roster.Entry(
-                        one.name(),
-                        one.az(),
-                        one.rack(),
-                        one.roles(),
-                        Optional.ofNullable(maintenance.get(one.name()))))
+            .map(one ->
+                new Roster.Entry(
+                    one.name(),
+                    one.az(),
+                    one.rack(),
+                    one.roles(),
+                    Optional.ofNullable(maintenance.get(one.name()))))
             .toList());
   }
 
@@ -199,13 +196,10 @@ public record Machines(List<Machine> all) {
   Map<String, MovedReplicas.Move> movedReplicas() {
     var moved = new HashMap<String, MovedReplicas.Move>();
     members()
-        .forEach(
-            one ->
-                one.raftAddress()
-                    .ifPresent(
-                        at ->
-                            moved.put(
-                                at, new MovedReplicas.Move(one.indexAddress(), one.version()))));
+        .forEach(one ->
+            one.raftAddress()
+                .ifPresent(at ->
+                    moved.put(at, new MovedReplicas.Move(one.indexAddress(), one.version()))));
     return moved;
   }
 

@@ -106,12 +106,11 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
       var _ =
           changes
               .map()
-              .change(
-                  now ->
-                      MemberMap.followRacks(now, machines)
-                          .<Relocation.Result>map(Relocation.Result.Planned::new)
-                          .orElseGet(
-                              () -> new Relocation.Result.Refused("another process was faster")));
+              .change(now ->
+                  MemberMap.followRacks(now, machines)
+                      .<Relocation.Result>map(Relocation.Result.Planned::new)
+                      .orElseGet(
+                          () -> new Relocation.Result.Refused("another process was faster")));
     }
   }
 

@@ -279,12 +279,11 @@ public final class Member implements Worker.Owner, AutoCloseable {
             ? DiskFolders.layout(config)
             : known.isEmpty() ? List.of(inOneFolder) : List.<LocalDisks.Layout>of();
     var added = new ListedDisks(folder, config, layout).createNew(known);
-    file.update(
-        now ->
-            now.withDisks(
-                Stream.concat(now.disks().stream(), added.stream()).toList(),
-                Stream.concat(now.newDisks().stream(), added.stream().map(DiskLocation::disk))
-                    .collect(Collectors.toSet())));
+    file.update(now ->
+        now.withDisks(
+            Stream.concat(now.disks().stream(), added.stream()).toList(),
+            Stream.concat(now.newDisks().stream(), added.stream().map(DiskLocation::disk))
+                .collect(Collectors.toSet())));
     return LocalDisks.openForServing(
         folder.root(),
         folder.cluster(),

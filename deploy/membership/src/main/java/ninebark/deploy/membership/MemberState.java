@@ -42,14 +42,13 @@ public record MemberState(long featureLevel, boolean isChanging) {
   public static Optional<String> obstacleToUpgrade(Map<String, Optional<MemberState>> members) {
     var older = new TreeSet<String>();
     var silent = new TreeSet<String>();
-    members.forEach(
-        (name, state) -> {
-          if (state.isEmpty()) {
-            silent.add(name);
-          } else if (state.get().featureLevel < Features.LEVEL) {
-            older.add(name);
-          }
-        });
+    members.forEach((name, state) -> {
+      if (state.isEmpty()) {
+        silent.add(name);
+      } else if (state.get().featureLevel < Features.LEVEL) {
+        older.add(name);
+      }
+    });
     if (!older.isEmpty()) {
       return Optional.of(
           "an older release runs on " + Roster.list(older) + "; upgrade all machines first");

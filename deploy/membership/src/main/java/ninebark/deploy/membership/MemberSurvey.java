@@ -38,13 +38,11 @@ public record MemberSurvey(MembershipFile file) {
     var requests =
         members.stream()
             .filter(one -> !isSelf(one))
-            .<Callable<Map.Entry<Machine, R>>>map(
-                one ->
-                    () ->
-                        Map.entry(
-                            one,
-                            MemberClient.OVER_NETWORK.ask(
-                                one, own.keys(), request, timeout, reply)))
+            .<Callable<Map.Entry<Machine, R>>>map(one ->
+                () ->
+                    Map.entry(
+                        one,
+                        MemberClient.OVER_NETWORK.ask(one, own.keys(), request, timeout, reply)))
             .toList();
     var replies = new LinkedHashMap<Machine, R>();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {

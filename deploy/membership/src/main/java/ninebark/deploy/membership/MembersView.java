@@ -55,15 +55,14 @@ public record MembersView(List<Machine> members, @Since(4) List<Copy> copies) {
     }
     var problems =
         copies.stream()
-            .map(
-                copy ->
-                    switch (copy.state) {
-                      case SAME -> "";
-                      case DIFFERENT ->
-                          "%s has another list: %s.\n".formatted(copy.machine, copy.difference);
-                      case NO_ANSWER ->
-                          "%s does not answer, so its list is unknown.\n".formatted(copy.machine);
-                    })
+            .map(copy ->
+                switch (copy.state) {
+                  case SAME -> "";
+                  case DIFFERENT ->
+                      "%s has another list: %s.\n".formatted(copy.machine, copy.difference);
+                  case NO_ANSWER ->
+                      "%s does not answer, so its list is unknown.\n".formatted(copy.machine);
+                })
             .collect(Collectors.joining());
     if (problems.isEmpty()) {
       return "All machines confirm this list, so they trust no other machine.\n";

@@ -96,11 +96,10 @@ public final class VoterUpkeep implements Worker.Owner, AutoCloseable {
     var versions = member.file().get().versions(config);
     var newer = change.newerMirrors(change.ownDisks(versions), memory);
     if (versions.stream().anyMatch(one -> one.machines().members(ProcessRole.INDEX).size() > 1)) {
-      newer.ifPresent(
-          _ ->
-              LOG.warn(
-                  "{}: is missing, damaged or older than its mirrors. If the other machines have no majority without it, stop all and run 'ninebark recover index --from-replica' on a machine whose replica is intact, or else on this machine; see deploy/docs/operations/RECOVERY.md",
-                  folder.index()));
+      newer.ifPresent(_ ->
+          LOG.warn(
+              "{}: is missing, damaged or older than its mirrors. If the other machines have no majority without it, stop all and run 'ninebark recover index --from-replica' on a machine whose replica is intact, or else on this machine; see deploy/docs/operations/RECOVERY.md",
+              folder.index()));
       return newer.isEmpty();
     }
     if (newer.isEmpty() && IndexFolder.hasLog(folder.index())) {

@@ -57,12 +57,11 @@ record WaitingDisks(Optional<Set<JoinReview.Loss>> consent, List<DiskLocation> d
   static Map<String, Integer> countWaiting(Index index, Machines machines) throws IOException {
     var counts = new HashMap<String, Integer>();
     readAll(index, machines)
-        .forEach(
-            (machine, row) -> {
-              if (row.needsOwner()) {
-                counts.put(machine.name(), row.disks.size());
-              }
-            });
+        .forEach((machine, row) -> {
+          if (row.needsOwner()) {
+            counts.put(machine.name(), row.disks.size());
+          }
+        });
     return counts;
   }
 

@@ -231,31 +231,29 @@ class AdmissionDecisionTest {
 
   @Test
   void only_the_proved_key_is_admitted_and_never_a_removed_one() {
-    assertForAdmitted(
-        one -> {
-          assertThat(one.admitted().orElseThrow().key()).isEqualTo(KEY);
-          assertThat(one.caller).isNotEqualTo(Caller.REMOVED);
-          assertThat(one.facts).doesNotContain(Fact.NAMES_ANOTHER_KEY, Fact.INVITER_LEAVES);
-        });
+    assertForAdmitted(one -> {
+      assertThat(one.admitted().orElseThrow().key()).isEqualTo(KEY);
+      assertThat(one.caller).isNotEqualTo(Caller.REMOVED);
+      assertThat(one.facts).doesNotContain(Fact.NAMES_ANOTHER_KEY, Fact.INVITER_LEAVES);
+    });
   }
 
   @Test
   void the_list_or_else_the_invitation_decides_the_roles() {
-    assertForAdmitted(
-        one -> {
-          boolean onlyStores =
-              switch (one.caller) {
-                case STORAGE_NODE -> true;
-                case KEY_HOLDER, REMOVED -> false;
-                case STRANGER ->
-                    one.proof == Proof.SECRET
-                        ? one.wished.equals(STORAGE)
-                        : one.has(Fact.TOKEN_IS_FOR_STORAGE);
-              };
-          assertThat(one.admitted().orElseThrow().roles())
-              .isEqualTo(onlyStores ? STORAGE : ProcessRole.ALL);
-          assertThat(onlyStores || !one.has(Fact.ROOT_KEY_IS_PROTECTED)).isTrue();
-        });
+    assertForAdmitted(one -> {
+      boolean onlyStores =
+          switch (one.caller) {
+            case STORAGE_NODE -> true;
+            case KEY_HOLDER, REMOVED -> false;
+            case STRANGER ->
+                one.proof == Proof.SECRET
+                    ? one.wished.equals(STORAGE)
+                    : one.has(Fact.TOKEN_IS_FOR_STORAGE);
+          };
+      assertThat(one.admitted().orElseThrow().roles())
+          .isEqualTo(onlyStores ? STORAGE : ProcessRole.ALL);
+      assertThat(onlyStores || !one.has(Fact.ROOT_KEY_IS_PROTECTED)).isTrue();
+    });
   }
 
   @Test
@@ -263,17 +261,16 @@ class AdmissionDecisionTest {
     assertThat(CASES)
         .filteredOn(one -> one.proof != Proof.SECRET && one.admitted().isPresent())
         .isNotEmpty()
-        .allMatch(
-            one ->
-                switch (one.outcome) {
-                  case Granted granted ->
-                      granted.invitation().isPresent()
-                          && granted.replaced().isEmpty()
-                          && granted.acceptedLosses().isEmpty()
-                          && !one.has(Fact.TAKES_ADDRESS_OF_MEMBER);
-                  case Known known ->
-                      known.invitation().isPresent() && !one.has(Fact.INDEX_IS_NOT_READ);
-                  case Converted _, Refused _, NotYet _ -> false;
-                });
+        .allMatch(one ->
+            switch (one.outcome) {
+              case Granted granted ->
+                  granted.invitation().isPresent()
+                      && granted.replaced().isEmpty()
+                      && granted.acceptedLosses().isEmpty()
+                      && !one.has(Fact.TAKES_ADDRESS_OF_MEMBER);
+              case Known known ->
+                  known.invitation().isPresent() && !one.has(Fact.INDEX_IS_NOT_READ);
+              case Converted _, Refused _, NotYet _ -> false;
+            });
   }
 }

@@ -103,17 +103,16 @@ public final class FleetModel {
             String.join("\n", model.story) + "\n" + broken.getMessage(), broken);
       }
     }
-    figures.forEach(
-        (figure, values) -> {
-          values.sort(null);
-          System.out.printf(
-              "%s: %.3f to %.3f, median %.3f, of %d%n",
-              figure,
-              values.getFirst(),
-              values.getLast(),
-              values.get(values.size() / 2),
-              values.size());
-        });
+    figures.forEach((figure, values) -> {
+      values.sort(null);
+      System.out.printf(
+          "%s: %.3f to %.3f, median %.3f, of %d%n",
+          figure,
+          values.getFirst(),
+          values.getLast(),
+          values.get(values.size() / 2),
+          values.size());
+    });
     var shares = figures.get(OF_FOUNDED);
     assertThat(shares.get(shares.size() / 10)).as("rule 2: usual space").isGreaterThan(USUAL_SHARE);
     var moved = figures.get(MOVED).reversed();
@@ -186,14 +185,9 @@ public final class FleetModel {
     var members = fleet.machines.members();
     var chosen = members.get(random.nextInt(members.size()));
     return Optional.of(chosen)
-        .filter(
-            _ ->
-                members.stream()
-                        .filter(one -> !one.equals(chosen))
-                        .map(Machine::az)
-                        .distinct()
-                        .count()
-                    >= 3);
+        .filter(_ ->
+            members.stream().filter(one -> !one.equals(chosen)).map(Machine::az).distinct().count()
+                >= 3);
   }
 
   private Map<String, ChosenCodes.Schemes> codes() {

@@ -195,9 +195,8 @@ public final class IntruderModel {
           case 3 -> list.with(stolen.removed());
           default -> list;
         };
-    ofThief.forEach(
-        (machine, keys) ->
-            cluster.ports.put(machine.host(), new ModelCluster.FixedList(keys, forged)));
+    ofThief.forEach((machine, keys) ->
+        cluster.ports.put(machine.host(), new ModelCluster.FixedList(keys, forged)));
     var promoted = stolen.changed(stolen.address(), ProcessRole.ALL, 1);
     try {
       var greeting = AdminJson.write(new Greeting(promoted, Optional.empty(), false));

@@ -187,14 +187,13 @@ class MemberMapTest {
     var first = machine("b", "b");
     var second = Machine.of("b", "b", first.address(), "another key", ProcessRole.ALL);
 
-    assertThatThrownBy(
-            () ->
-                Machines.update(
-                    index,
-                    stored -> {
-                      var _ = Machines.update(index, meanwhile -> meanwhile.with(first));
-                      return stored.withNew(second);
-                    }))
+    assertThatThrownBy(() ->
+            Machines.update(
+                index,
+                stored -> {
+                  var _ = Machines.update(index, meanwhile -> meanwhile.with(first));
+                  return stored.withNew(second);
+                }))
         .hasMessageContaining("at the same time");
     assertThat(Machines.update(index, stored -> stored).all()).containsExactly(first);
   }

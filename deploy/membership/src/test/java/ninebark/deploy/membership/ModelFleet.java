@@ -100,10 +100,8 @@ final class ModelFleet {
   private Ledger.Totals totals() {
     return new Ledger.Totals(
         map.groups().stream()
-            .map(
-                group ->
-                    new Ledger.GroupTotal(
-                        group.id(), group.scheme().k(), 1, (long) bytes(group), 0, 0))
+            .map(group ->
+                new Ledger.GroupTotal(group.id(), group.scheme().k(), 1, (long) bytes(group), 0, 0))
             .toList(),
         List.of());
   }

@@ -326,14 +326,13 @@ final class Clients {
   /** Deletes one key, and repeats that until another key is confirmed to exist. */
   private void deleteBeside(Session session, String deleted, String kept)
       throws InterruptedException {
-    until(
-        () -> {
-          change(
-              histories.get(deleted),
-              new Step.Delete(),
-              () -> session.send("DELETE", deleted, Headers.EMPTY, new byte[0]));
-          return session.send("HEAD", kept, Headers.EMPTY, new byte[0]);
-        });
+    until(() -> {
+      change(
+          histories.get(deleted),
+          new Step.Delete(),
+          () -> session.send("DELETE", deleted, Headers.EMPTY, new byte[0]));
+      return session.send("HEAD", kept, Headers.EMPTY, new byte[0]);
+    });
   }
 
   /** Repeats a request that writes the last value to a new key, until the key exists. */
@@ -341,11 +340,10 @@ final class Clients {
       throws InterruptedException {
     histories.put(key, new KeyHistory());
     var write = new Step.Write(lastValue);
-    until(
-        () -> {
-          change(histories.get(key), write, () -> session.send("PUT", key, headers, body));
-          return session.send("HEAD", key, Headers.EMPTY, new byte[0]);
-        });
+    until(() -> {
+      change(histories.get(key), write, () -> session.send("PUT", key, headers, body));
+      return session.send("HEAD", key, Headers.EMPTY, new byte[0]);
+    });
   }
 
   private void until(Request request) throws InterruptedException {
@@ -390,9 +388,8 @@ final class Clients {
             .formatted(SimulatedGateway.RECEIVER)
             .getBytes(StandardCharsets.UTF_8);
     var session = new Session();
-    until(
-        () ->
-            session.send("PUT", "/" + VersionKeeper.BUCKET, "notification=", Headers.EMPTY, rules));
+    until(() ->
+        session.send("PUT", "/" + VersionKeeper.BUCKET, "notification=", Headers.EMPTY, rules));
   }
 
   /** Returns the versions that were stored in the original bucket with an acknowledgement. */
@@ -829,27 +826,25 @@ final class Clients {
   /** Checks that the feed has each acknowledged write once, and no write that no client sent. */
   void checkChanges(Map<ChangeFeed, List<Change>> feeds) {
     var counts = new HashMap<Long, Integer>();
-    feeds.forEach(
-        (feed, changes) -> {
-          long sequence = 0;
-          for (var change : changes) {
-            if (change.sequence() != ++sequence) {
-              throw new Violation("the change feed lacks number " + sequence);
-            }
-            if (feed.has(change.key())) {
-              change.etag().ifPresent(tag -> counts.merge(value(tag.value()), 1, Integer::sum));
-            }
-          }
-        });
-    writes.forEach(
-        (value, requests) -> {
-          int count = counts.getOrDefault(value, 0);
-          if (count < requests.acknowledged || count > requests.sent) {
-            throw new Violation(
-                "value %d was sent %d and acknowledged %d times, but the change feed has it %d times"
-                    .formatted(value, requests.sent, requests.acknowledged, count));
-          }
-        });
+    feeds.forEach((feed, changes) -> {
+      long sequence = 0;
+      for (var change : changes) {
+        if (change.sequence() != ++sequence) {
+          throw new Violation("the change feed lacks number " + sequence);
+        }
+        if (feed.has(change.key())) {
+          change.etag().ifPresent(tag -> counts.merge(value(tag.value()), 1, Integer::sum));
+        }
+      }
+    });
+    writes.forEach((value, requests) -> {
+      int count = counts.getOrDefault(value, 0);
+      if (count < requests.acknowledged || count > requests.sent) {
+        throw new Violation(
+            "value %d was sent %d and acknowledged %d times, but the change feed has it %d times"
+                .formatted(value, requests.sent, requests.acknowledged, count));
+      }
+    });
   }
 
   /** Checks that a quota allows exactly what it says. */
@@ -903,13 +898,11 @@ final class Clients {
 
   /** Checks that some order of the operations explains all results. */
   void check() {
-    histories.forEach(
-        (key, history) ->
-            history
-                .violation()
-                .ifPresent(
-                    text -> {
-                      throw new Violation(key + " is not linearizable: " + text);
-                    }));
+    histories.forEach((key, history) ->
+        history
+            .violation()
+            .ifPresent(text -> {
+              throw new Violation(key + " is not linearizable: " + text);
+            }));
   }
 }

@@ -376,12 +376,11 @@ final class IdleDay {
     /** Returns the wake-ups of the threads that have too many, unless their names are excepted. */
     Map<String, Integer> polls(String excepted) {
       var found = new TreeMap<String, Integer>();
-      wakeUps.forEach(
-          (thread, count) -> {
-            if (count > MAX_WAKE_UPS && !thread.getName().matches(excepted)) {
-              found.put(thread.getName(), count);
-            }
-          });
+      wakeUps.forEach((thread, count) -> {
+        if (count > MAX_WAKE_UPS && !thread.getName().matches(excepted)) {
+          found.put(thread.getName(), count);
+        }
+      });
       return found;
     }
 

@@ -153,15 +153,11 @@ final class IndexServers {
       public ClockReadings read() {
         var requests = new LinkedHashMap<Network.Host, CompletableFuture<byte[]>>();
         hosts()
-            .forEach(
-                server ->
-                    requests.put(
-                        server,
-                        network.request(
-                            host,
-                            server,
-                            LEADER_TIMEOUT,
-                            response -> response.complete(new byte[0]))));
+            .forEach(server ->
+                requests.put(
+                    server,
+                    network.request(
+                        host, server, LEADER_TIMEOUT, response -> response.complete(new byte[0]))));
         int voterCount = requests.size();
         requests
             .values()
@@ -169,11 +165,10 @@ final class IndexServers {
         var readings = new LinkedHashMap<String, Long>();
         requests
             .keySet()
-            .forEach(
-                server ->
-                    readings.put(
-                        server.toString(),
-                        scheduler.trueMillis() + server.process().clockErrorMillis()));
+            .forEach(server ->
+                readings.put(
+                    server.toString(),
+                    scheduler.trueMillis() + server.process().clockErrorMillis()));
         return new ClockReadings(readings, voterCount);
       }
 

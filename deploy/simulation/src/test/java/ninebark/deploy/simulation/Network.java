@@ -229,11 +229,10 @@ final class Network {
     var reply = new CompletableFuture<byte[]>();
     var response = new CompletableFuture<byte[]>();
     var _ =
-        response.whenComplete(
-            (result, failure) -> {
-              to.served.remove(response);
-              respond(to, from, () -> complete(caller, reply, result, failure));
-            });
+        response.whenComplete((result, failure) -> {
+          to.served.remove(response);
+          respond(to, from, () -> complete(caller, reply, result, failure));
+        });
     if (connects(from, to)) {
       scheduler.after(
           latency(from, to),
@@ -280,11 +279,10 @@ final class Network {
                 reply.completeExceptionally(
                     new IOException(to + " did not respond within " + timeout)));
     var _ =
-        reply.whenComplete(
-            (_, _) -> {
-              limit.cancel(false);
-              to.served.remove(reply);
-            });
+        reply.whenComplete((_, _) -> {
+          limit.cancel(false);
+          to.served.remove(reply);
+        });
     return reply;
   }
 

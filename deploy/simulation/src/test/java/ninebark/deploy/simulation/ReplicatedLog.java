@@ -311,12 +311,11 @@ final class ReplicatedLog {
     return !isRemoved
         && candidate.host.isUp()
         && replicas.stream()
-                .filter(
-                    other ->
-                        other == candidate
-                            || (other.host.isUp()
-                                && network.connects(candidate.host, other.host)
-                                && network.connects(other.host, candidate.host)))
+                .filter(other ->
+                    other == candidate
+                        || (other.host.isUp()
+                            && network.connects(candidate.host, other.host)
+                            && network.connects(other.host, candidate.host)))
                 .count()
             > replicas.size() / 2;
   }

@@ -172,10 +172,8 @@ final class ServerOwner {
                   && scrub
                       .required("disks")
                       .valueStream()
-                      .allMatch(
-                          disk ->
-                              disk.required("done").asBoolean()
-                                  && isAfter(disk.path("finish"), began));
+                      .allMatch(disk ->
+                          disk.required("done").asBoolean() && isAfter(disk.path("finish"), began));
           return isDone ? Optional.empty() : Optional.of(scrub.toString());
         });
   }

@@ -91,12 +91,11 @@ record ServerSettings(
             Map.entry("stripes.internal.maxBreakerDelay", Duration.ofSeconds(2)),
             Map.entry("repair.internal.queueCount", 8),
             Map.entry("lifecycle.internal.pageCount", 3))
-        .forEach(
-            knob -> {
-              if (random.nextInt(3) == 0) {
-                chosen.put(knob.getKey(), knob.getValue());
-              }
-            });
+        .forEach(knob -> {
+          if (random.nextInt(3) == 0) {
+            chosen.put(knob.getKey(), knob.getValue());
+          }
+        });
     return chosen;
   }
 

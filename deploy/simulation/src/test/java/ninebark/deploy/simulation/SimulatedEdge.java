@@ -198,14 +198,13 @@ public final class SimulatedEdge {
     return task ->
         new ThreadsOfProcess()
             .name("delay")
-            .start(
-                () -> {
-                  try {
-                    unit.sleep(delay);
-                    executor.execute(task);
-                  } catch (InterruptedException _) {
-                    Thread.currentThread().interrupt();
-                  }
-                });
+            .start(() -> {
+              try {
+                unit.sleep(delay);
+                executor.execute(task);
+              } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+              }
+            });
   }
 }

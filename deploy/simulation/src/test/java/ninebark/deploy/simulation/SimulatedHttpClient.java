@@ -257,14 +257,13 @@ public final class SimulatedHttpClient extends HttpClient {
     var response = new CompletableFuture<HttpResponse<T>>();
     Thread.ofVirtual()
         .name("http")
-        .start(
-            () -> {
-              try {
-                response.complete(send(request, handler));
-              } catch (IOException | InterruptedException | RuntimeException failure) {
-                response.completeExceptionally(failure);
-              }
-            });
+        .start(() -> {
+          try {
+            response.complete(send(request, handler));
+          } catch (IOException | InterruptedException | RuntimeException failure) {
+            response.completeExceptionally(failure);
+          }
+        });
     return response;
   }
 

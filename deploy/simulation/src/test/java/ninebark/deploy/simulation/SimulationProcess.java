@@ -104,10 +104,9 @@ public record SimulationProcess(Path folder, Class<?> agentClass, Class<?> mainC
     process
         .inputReader()
         .lines()
-        .forEach(
-            line -> {
-              System.out.println(line);
-              text.append(line).append('\n');
-            });
+        .forEach(line -> {
+          System.out.println(line);
+          text.append(line).append('\n');
+        });
   }
 }

@@ -250,10 +250,9 @@ final class Site {
                               clock -> index.client(gateway.host, clock),
                               index.clocks(gateway.host),
                               disks,
-                              disks.tasks(
-                                  task ->
-                                      servedTasks.merge(
-                                          task.getClass().getSimpleName(), 1, Integer::sum)),
+                              disks.tasks(task ->
+                                  servedTasks.merge(
+                                      task.getClass().getSimpleName(), 1, Integer::sum)),
                               removed)));
             } catch (IOException indexIsOffline) {
               // A member waits for the index, whose majority may need its replica.

@@ -94,16 +94,15 @@ final class TargetOfReplication {
     // The target first: a version that the source still has afterwards was not deleted meanwhile.
     var replicas = list(clients.replica);
     list(clients.original)
-        .forEach(
-            (version, modified) -> {
-              if (modified.isBefore(verified)
-                  && !replicas.containsKey(version)
-                  && lost.getOrDefault(version, Instant.MIN).isBefore(verified)) {
-                throw new Violation(
-                    "the status calls the sites equal until %s, but the target lacks %s of %s"
-                        .formatted(verified, version, modified));
-              }
-            });
+        .forEach((version, modified) -> {
+          if (modified.isBefore(verified)
+              && !replicas.containsKey(version)
+              && lost.getOrDefault(version, Instant.MIN).isBefore(verified)) {
+            throw new Violation(
+                "the status calls the sites equal until %s, but the target lacks %s of %s"
+                    .formatted(verified, version, modified));
+          }
+        });
   }
 
   /** Returns the times of all versions, by their paths and ids. */

@@ -289,13 +289,12 @@ final class World {
         RECOVERY,
         () ->
             clients()
-                .keepYoungObjectDuring(
-                    () -> {
-                      for (var error : List.of(Duration.ofDays(3_650), Duration.ZERO)) {
-                        first.hosts().forEach(host -> host.process().setClockError(error));
-                        Thread.sleep(WRONG_DATE);
-                      }
-                    }));
+                .keepYoungObjectDuring(() -> {
+                  for (var error : List.of(Duration.ofDays(3_650), Duration.ZERO)) {
+                    first.hosts().forEach(host -> host.process().setClockError(error));
+                    Thread.sleep(WRONG_DATE);
+                  }
+                }));
   }
 
   /** Restarts the gateways, because their caches could hide that shards are lost. */
@@ -373,12 +372,11 @@ final class World {
     scheduler.run(duration);
     scheduler
         .failure()
-        .ifPresent(
-            found -> {
-              throw found instanceof Violation violation
-                  ? violation
-                  : new IllegalStateException("the simulation failed: " + found, found);
-            });
+        .ifPresent(found -> {
+          throw found instanceof Violation violation
+              ? violation
+              : new IllegalStateException("the simulation failed: " + found, found);
+        });
   }
 
   Clients clients() {
@@ -862,55 +860,52 @@ final class World {
 
   /** Replaces a drive by an empty one. */
   void replaceDrive(Site site, NetworkDisks.Node node) {
-    operate(
-        () -> {
-          site.stop(node.host(), false);
-          node.disk().replace(new UUID(3, random.nextLong()));
-          site.start(node.host());
-        });
+    operate(() -> {
+      site.stop(node.host(), false);
+      node.disk().replace(new UUID(3, random.nextLong()));
+      site.start(node.host());
+    });
   }
 
   /** Adds a storage node. */
   void expand(Site site) {
-    operate(
-        () -> {
-          if (site.hasRoom()) {
-            var node = site.addNode();
-            site.start(node.host());
-            Thread.sleep(PATIENCE);
-            var _ = site.onGateway(clientHost, gateway -> gateway.addDisk(node.disk().location()));
-          }
-        });
+    operate(() -> {
+      if (site.hasRoom()) {
+        var node = site.addNode();
+        site.start(node.host());
+        Thread.sleep(PATIENCE);
+        var _ = site.onGateway(clientHost, gateway -> gateway.addDisk(node.disk().location()));
+      }
+    });
   }
 
   /** Drains a storage node and switches it off when nothing needs it, or changes the plan. */
   void drain(Site site, NetworkDisks.Node node) {
-    operate(
-        () -> {
-          // Clients keep using the gateways with which the cluster began.
-          if (site.hasGateway(node.host()) || runDiskCommand(site, "drain", node).isPresent()) {
+    operate(() -> {
+      // Clients keep using the gateways with which the cluster began.
+      if (site.hasGateway(node.host()) || runDiskCommand(site, "drain", node).isPresent()) {
+        return;
+      }
+      boolean isCancelled = random.nextInt(4) == 0;
+      while (!faults.isOver()) {
+        Thread.sleep(PATIENCE);
+        try {
+          if (isCancelled
+              ? runDiskCommand(site, "cancel", node).isEmpty()
+              : site.onGateway(clientHost, gateway -> gateway.isDrained(node.disk().id()))) {
+            if (!isCancelled) {
+              site.removed.add(node.host().name);
+              site.stop(node.host(), true);
+              site.nodes.remove(node);
+              node.disk().discard();
+            }
             return;
           }
-          boolean isCancelled = random.nextInt(4) == 0;
-          while (!faults.isOver()) {
-            Thread.sleep(PATIENCE);
-            try {
-              if (isCancelled
-                  ? runDiskCommand(site, "cancel", node).isEmpty()
-                  : site.onGateway(clientHost, gateway -> gateway.isDrained(node.disk().id()))) {
-                if (!isCancelled) {
-                  site.removed.add(node.host().name);
-                  site.stop(node.host(), true);
-                  site.nodes.remove(node);
-                  node.disk().discard();
-                }
-                return;
-              }
-            } catch (IOException unavailable) {
-              // Try again.
-            }
-          }
-        });
+        } catch (IOException unavailable) {
+          // Try again.
+        }
+      }
+    });
   }
 
   private Optional<String> runDiskCommand(Site site, String command, NetworkDisks.Node node)
@@ -920,23 +915,22 @@ final class World {
 
   /** Replaces an index replica by one on a new machine. */
   void replaceReplica(Site site) {
-    operate(
-        () -> {
-          if (site.index.hosts().size() > Site.REPLICA_COUNT) {
-            // Another server is being replaced.
-            return;
-          }
-          var left = site.index.hosts().get(random.nextInt(site.index.hosts().size()));
-          var joined = site.newReplica();
-          site.index.join(joined);
-          site.start(joined);
-          while (!site.index.leave(left, joined)) {
-            Thread.sleep(PATIENCE);
-          }
-          site.stop(left, true);
-          // A machine with other roles returns without its replica.
-          site.start(left);
-        });
+    operate(() -> {
+      if (site.index.hosts().size() > Site.REPLICA_COUNT) {
+        // Another server is being replaced.
+        return;
+      }
+      var left = site.index.hosts().get(random.nextInt(site.index.hosts().size()));
+      var joined = site.newReplica();
+      site.index.join(joined);
+      site.start(joined);
+      while (!site.index.leave(left, joined)) {
+        Thread.sleep(PATIENCE);
+      }
+      site.stop(left, true);
+      // A machine with other roles returns without its replica.
+      site.start(left);
+    });
   }
 
   /** Splits the index at any key. As in a real store, that does not wait until all is well. */
@@ -969,20 +963,19 @@ final class World {
 
   /** Restarts all processes one after the other, as in an upgrade. */
   void restartAll(Site site) {
-    operate(
-        () -> {
-          for (var host : site.hosts()) {
-            while (!faults.isOver() && !isWell()) {
-              Thread.sleep(PATIENCE);
-            }
-            if (faults.isOver()) {
-              return;
-            }
-            site.stop(host, false);
-            Thread.sleep(Site.RESTART_DELAY);
-            site.start(host);
-          }
-        });
+    operate(() -> {
+      for (var host : site.hosts()) {
+        while (!faults.isOver() && !isWell()) {
+          Thread.sleep(PATIENCE);
+        }
+        if (faults.isOver()) {
+          return;
+        }
+        site.stop(host, false);
+        Thread.sleep(Site.RESTART_DELAY);
+        site.start(host);
+      }
+    });
   }
 
   /**

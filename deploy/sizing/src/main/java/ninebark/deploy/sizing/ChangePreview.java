@@ -121,15 +121,12 @@ public record ChangePreview(
    * count.
    */
   public Optional<String> lostSpace() {
-    return before.flatMap(
-        was ->
-            after
-                .filter(now -> now.usableBytes < was.usableBytes - was.usableBytes / 100)
-                .map(
-                    now ->
-                        "the usable space would fall from %s to %s"
-                            .formatted(
-                                Amounts.bytes(was.usableBytes), Amounts.bytes(now.usableBytes))));
+    return before.flatMap(was ->
+        after
+            .filter(now -> now.usableBytes < was.usableBytes - was.usableBytes / 100)
+            .map(now ->
+                "the usable space would fall from %s to %s"
+                    .formatted(Amounts.bytes(was.usableBytes), Amounts.bytes(now.usableBytes))));
   }
 
   public String text() {

@@ -102,17 +102,16 @@ public record PlanText(Plan plan) {
   /** Returns the cost of a code that survives an AZ and one more disk, or the gain without it. */
   private String alternative() {
     return plan.withOppositeSpare()
-        .map(
-            other ->
-                """
-                alternative   with 'durability.survives-az-and-disk: %s', %s: %s usable,
-                              %s nines if AZs can be destroyed
-                """
-                    .formatted(
-                        other.standard().map().keepsSpare(),
-                        other.costs().longTerm(),
-                        bytes(other.usable().dataBytes()),
-                        other.durability().withAzLoss().orElseThrow()))
+        .map(other ->
+            """
+            alternative   with 'durability.survives-az-and-disk: %s', %s: %s usable,
+                          %s nines if AZs can be destroyed
+            """
+                .formatted(
+                    other.standard().map().keepsSpare(),
+                    other.costs().longTerm(),
+                    bytes(other.usable().dataBytes()),
+                    other.durability().withAzLoss().orElseThrow()))
         .orElse("");
   }
 
@@ -197,15 +196,14 @@ public record PlanText(Plan plan) {
     }
     plan.passes().stream()
         .filter(pass -> !pass.fits())
-        .forEach(
-            pass ->
-                warnings.add(
-                    "The work '%s' is due every %s, but takes %s. %s"
-                        .formatted(
-                            pass.name(),
-                            Amounts.span(pass.interval()),
-                            time(pass.seconds()),
-                            remedy(pass))));
+        .forEach(pass ->
+            warnings.add(
+                "The work '%s' is due every %s, but takes %s. %s"
+                    .formatted(
+                        pass.name(),
+                        Amounts.span(pass.interval()),
+                        time(pass.seconds()),
+                        remedy(pass))));
     if (plan.busyShare() > 1
         || plan.linkShare() > 1
         || plan.azShare() > 1

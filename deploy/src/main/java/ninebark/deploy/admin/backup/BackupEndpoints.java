@@ -57,11 +57,10 @@ public record BackupEndpoints(
                 START,
                 local(this::start),
                 KEEP,
-                local(
-                    request ->
-                        Response.json(
-                            backup.defaultKeep(
-                                AdminJson.read(request.document(), ProviderAccess.class)))),
+                local(request ->
+                    Response.json(
+                        backup.defaultKeep(
+                            AdminJson.read(request.document(), ProviderAccess.class)))),
                 STOP,
                 local(_ -> stop()),
                 RESTORE,
@@ -81,11 +80,10 @@ public record BackupEndpoints(
   public AdminEndpoint local(AdminEndpoint.Handler handler) {
     return AdminEndpoint.post(
         AdminAction.MANAGE_KEYS,
-        refusing(
-            request -> {
-              requireLocal(request, "");
-              return handler.handle(request);
-            }));
+        refusing(request -> {
+          requireLocal(request, "");
+          return handler.handle(request);
+        }));
   }
 
   /**

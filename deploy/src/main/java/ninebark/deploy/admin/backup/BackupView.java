@@ -28,10 +28,9 @@ public record BackupView(Optional<BackupStatus> backup) {
     public String text() {
       return "The backup is stopped. What the provider has stays, but its locks are not extended.\n"
           + lastRestorePoint
-              .map(
-                  id ->
-                      "Its last restore point is %s. Keep this id with your root key, because once you have replaced that key, only the id distinguishes this restore point from a forgery.\n"
-                          .formatted(id))
+              .map(id ->
+                  "Its last restore point is %s. Keep this id with your root key, because once you have replaced that key, only the id distinguishes this restore point from a forgery.\n"
+                      .formatted(id))
               .orElse("");
     }
   }
@@ -49,32 +48,27 @@ public record BackupView(Optional<BackupStatus> backup) {
     var text = new StringBuilder(isOk() ? "OK: the backup is current" + checked + ".\n" : "");
     status
         .problems()
-        .forEach(
-            problem ->
-                text.append(
-                    "WARNING: the backup %s\n  -> %s\n"
-                        .formatted(problem.what(), problem.remedy())));
+        .forEach(problem ->
+            text.append(
+                "WARNING: the backup %s\n  -> %s\n".formatted(problem.what(), problem.remedy())));
     text.append(plan(status));
     status
         .completeUntil()
-        .ifPresent(
-            time ->
-                text.append(
-                    "It has all changes until %s.\n"
-                        .formatted(time.truncatedTo(ChronoUnit.SECONDS))));
+        .ifPresent(time ->
+            text.append(
+                "It has all changes until %s.\n".formatted(time.truncatedTo(ChronoUnit.SECONDS))));
     status
         .restorePoint()
         .ifPresent(id -> text.append("Its newest restore point is %s.\n".formatted(id)));
     status
         .checked()
-        .ifPresent(
-            time ->
-                text.append(
-                    "Last check without a problem: %s. %s, %s at the provider.\n"
-                        .formatted(
-                            time.truncatedTo(ChronoUnit.SECONDS),
-                            Amounts.count(status.versionCount(), "version"),
-                            Amounts.bytes(status.storedBytes()))));
+        .ifPresent(time ->
+            text.append(
+                "Last check without a problem: %s. %s, %s at the provider.\n"
+                    .formatted(
+                        time.truncatedTo(ChronoUnit.SECONDS),
+                        Amounts.count(status.versionCount(), "version"),
+                        Amounts.bytes(status.storedBytes()))));
     return text.toString();
   }
 

@@ -12,13 +12,12 @@ public record MomentsView(List<Backup.Day> days) {
     return days.isEmpty()
         ? "The provider lists no restore point.\n"
         : days.stream()
-            .map(
-                day ->
-                    "%s to %s  %s\n"
-                        .formatted(
-                            day.first().truncatedTo(ChronoUnit.SECONDS),
-                            day.last().truncatedTo(ChronoUnit.SECONDS),
-                            Amounts.count(day.momentCount(), "restore point")))
+            .map(day ->
+                "%s to %s  %s\n"
+                    .formatted(
+                        day.first().truncatedTo(ChronoUnit.SECONDS),
+                        day.last().truncatedTo(ChronoUnit.SECONDS),
+                        Amounts.count(day.momentCount(), "restore point")))
             .collect(Collectors.joining());
   }
 }

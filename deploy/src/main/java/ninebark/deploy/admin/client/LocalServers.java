@@ -205,10 +205,9 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
               + found.size()
               + " servers on this machine, expected one; name its data folder:"
               + found.stream()
-                  .map(
-                      server ->
-                          "\n  --data %s   (%s)"
-                              .formatted(server.data(), server.endpoint().getAuthority()))
+                  .map(server ->
+                      "\n  --data %s   (%s)"
+                          .formatted(server.data(), server.endpoint().getAuthority()))
                   .collect(Collectors.joining()));
     }
     return found.stream().findFirst();

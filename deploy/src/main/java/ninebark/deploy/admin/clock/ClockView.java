@@ -32,12 +32,11 @@ record ClockView(
             .toList(),
         state.time().estimates().stream()
             .filter(one -> one.errorMillis() > 0)
-            .map(
-                one ->
-                    new EarlyDates(
-                        seconds(one.fromMillis()),
-                        seconds(one.untilMillis()),
-                        one.errorMillis() / 1000))
+            .map(one ->
+                new EarlyDates(
+                    seconds(one.fromMillis()),
+                    seconds(one.untilMillis()),
+                    one.errorMillis() / 1000))
             .toList());
   }
 

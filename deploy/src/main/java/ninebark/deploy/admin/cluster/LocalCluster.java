@@ -564,11 +564,10 @@ public final class LocalCluster {
   }
 
   private Networks ownNetworks() throws IOException {
-    return networks.orElseThrow(
-        () ->
-            new IOException(
-                "the processes of this cluster share one network; a cluster made with 'cluster"
-                    + " start --networks' can be partitioned"));
+    return networks.orElseThrow(() ->
+        new IOException(
+            "the processes of this cluster share one network; a cluster made with 'cluster"
+                + " start --networks' can be partitioned"));
   }
 
   private static void end(List<Member> selected, Consumer<ProcessHandle> signal)

@@ -106,23 +106,21 @@ public record DiagnoseEndpoints(
     all.put("threads.txt", threads());
     all.put("log.txt", RecentLog.read());
     var secrets = Secrets.of(environment, settings, secretFiles);
-    all.replaceAll(
-        (_, text) ->
-            secrets.removeFrom(text.substring(Math.max(0, text.length() - MAX_TEXT_LENGTH))));
+    all.replaceAll((_, text) ->
+        secrets.removeFrom(text.substring(Math.max(0, text.length() - MAX_TEXT_LENGTH))));
     return all;
   }
 
   /** Returns the content of another admin endpoint, or why there is none. */
   private String text(String path) {
     return Optional.ofNullable(endpoints.get(path))
-        .map(
-            endpoint -> {
-              try {
-                return endpoint.handler().handle(new Request(QueryParameters.NONE, "", "")).text();
-              } catch (IOException | RuntimeException unavailable) {
-                return "not available: " + Failures.describe(unavailable) + "\n";
-              }
-            })
+        .map(endpoint -> {
+          try {
+            return endpoint.handler().handle(new Request(QueryParameters.NONE, "", "")).text();
+          } catch (IOException | RuntimeException unavailable) {
+            return "not available: " + Failures.describe(unavailable) + "\n";
+          }
+        })
         .orElseThrow(() -> new IllegalStateException("no endpoint " + path));
   }
 

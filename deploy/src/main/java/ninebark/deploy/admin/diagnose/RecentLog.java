@@ -37,14 +37,13 @@ public final class RecentLog extends AppenderBase<ILoggingEvent> {
     if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context && find().isEmpty()) {
       var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
       encoderOf(root)
-          .ifPresent(
-              encoder -> {
-                var log = new RecentLog(encoder);
-                log.setContext(context);
-                log.setName(NAME);
-                log.start();
-                root.addAppender(log);
-              });
+          .ifPresent(encoder -> {
+            var log = new RecentLog(encoder);
+            log.setContext(context);
+            log.setName(NAME);
+            log.start();
+            root.addAppender(log);
+          });
     }
   }
 

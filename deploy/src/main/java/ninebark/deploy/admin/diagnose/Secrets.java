@@ -47,12 +47,11 @@ final class Secrets {
   static Secrets of(Map<String, String> environment, JsonNode settings, List<Path> files)
       throws IOException {
     var values = new HashSet<String>();
-    environment.forEach(
-        (name, value) -> {
-          if (NAME.matcher(name).matches()) {
-            values.add(value);
-          }
-        });
+    environment.forEach((name, value) -> {
+      if (NAME.matcher(name).matches()) {
+        values.add(value);
+      }
+    });
     var _ = ShownSettings.of(settings, values::add);
     for (var file : files) {
       if (Files.exists(file)) {

@@ -26,10 +26,9 @@ public record CodeChange(ChangePreview preview, List<String> otherClasses, boole
     boolean changesStandard = !Objects.equals(standard, before.get(StorageClassConfig.STANDARD));
     after
         .entrySet()
-        .removeIf(
-            one ->
-                one.getValue().equals(before.get(one.getKey()))
-                    || (changesStandard && one.getValue().equals(standard)));
+        .removeIf(one ->
+            one.getValue().equals(before.get(one.getKey()))
+                || (changesStandard && one.getValue().equals(standard)));
     return new CodeChange(
         ChangePreview.of(planning, now, next, stored),
         after.entrySet().stream()

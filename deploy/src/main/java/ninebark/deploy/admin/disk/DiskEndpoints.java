@@ -131,11 +131,10 @@ public record DiskEndpoints(
     all.put(REPLACE, command(ids -> replace(ids.getFirst())));
     all.put(
         KEEP,
-        command(
-            ids -> {
-              disks.cancelReplacement(ids.getFirst());
-              return list();
-            }));
+        command(ids -> {
+          disks.cancelReplacement(ids.getFirst());
+          return list();
+        }));
     all.put(
         START_REBALANCING,
         AdminEndpoint.post(
@@ -168,11 +167,10 @@ public record DiskEndpoints(
     var disk = request.parameter(DISK).orElse("");
     var ids =
         map.get().disks().stream()
-            .filter(
-                place ->
-                    node.isPresent()
-                        ? place.node().equals(node.get())
-                        : DiskName.isOf(disk, place.disk().toString(), place.node(), place.drive()))
+            .filter(place ->
+                node.isPresent()
+                    ? place.node().equals(node.get())
+                    : DiskName.isOf(disk, place.disk().toString(), place.node(), place.drive()))
             .map(DiskLocation::disk)
             .toList();
     if (ids.isEmpty()) {
@@ -364,10 +362,8 @@ public record DiskEndpoints(
   private long groupsNeeding(DiskId id, Predicate<DiskId> isAbsent) {
     return map.get().groups().stream()
         .filter(group -> group.uses(id))
-        .filter(
-            group ->
-                remainingRedundancyWithout(id, group, isAbsent)
-                    < Math.min(1, group.scheme().m() - 1))
+        .filter(group ->
+            remainingRedundancyWithout(id, group, isAbsent) < Math.min(1, group.scheme().m() - 1))
         .count();
   }
 

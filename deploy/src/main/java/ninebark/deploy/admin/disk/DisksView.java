@@ -219,10 +219,9 @@ public record DisksView(
 
   String progress() {
     var text = new StringBuilder(movement());
-    waiting.forEach(
-        (reason, count) ->
-            text.append(Amounts.count(count, "placement group waits", "placement groups wait"))
-                .append(": " + named(reason) + "\n"));
+    waiting.forEach((reason, count) ->
+        text.append(Amounts.count(count, "placement group waits", "placement groups wait"))
+            .append(": " + named(reason) + "\n"));
     for (var own : byMachine()) {
       text.append(isLong() && own.size() > 1 ? progressOfMachine(own) : progressOfDisks(own));
     }
@@ -254,11 +253,10 @@ public record DisksView(
   private String progressOfDisks(List<Disk> own) {
     var text = new StringBuilder();
     for (var disk : own) {
-      disk.givenUp.ifPresent(
-          time ->
-              text.append("Disk " + name(disk))
-                  .append(" is offline. Its data is repaired on other disks from ")
-                  .append(time.truncatedTo(ChronoUnit.SECONDS) + " on, unless it returns.\n"));
+      disk.givenUp.ifPresent(time ->
+          text.append("Disk " + name(disk))
+              .append(" is offline. Its data is repaired on other disks from ")
+              .append(time.truncatedTo(ChronoUnit.SECONDS) + " on, unless it returns.\n"));
       if (disk.draining && !disk.retiring) {
         text.append("Disk " + name(disk))
             .append(

@@ -209,16 +209,13 @@ final class Replacement {
       }
       printProgress(
           disk.restoration()
-              .map(
-                  it ->
-                      Amounts.bytes(it.restoredBytes())
-                          + " of about "
-                          + Amounts.bytes(it.expectedBytes())
-                          + it.secondsLeft()
-                              .map(
-                                  left ->
-                                      ", ready in about " + Amounts.span(Duration.ofSeconds(left)))
-                              .orElse(""))
+              .map(it ->
+                  Amounts.bytes(it.restoredBytes())
+                      + " of about "
+                      + Amounts.bytes(it.expectedBytes())
+                      + it.secondsLeft()
+                          .map(left -> ", ready in about " + Amounts.span(Duration.ofSeconds(left)))
+                          .orElse(""))
               .orElse("Waiting: " + status.headline()));
       Thread.sleep(POLL_INTERVAL);
     }

@@ -374,11 +374,10 @@ public final class DurabilityCommand implements Callable<Integer> {
           String.format(Locale.ROOT, "%.2f", a.redundancy().overhead()),
           Figures.number(a.redundancy().repairReads()),
           a.layout()
-              .map(
-                  it ->
-                      it.remainingRedundancyWithoutWorst() < 0
-                          ? "LOST"
-                          : String.valueOf(it.remainingRedundancyWithoutWorst()))
+              .map(it ->
+                  it.remainingRedundancyWithoutWorst() < 0
+                      ? "LOST"
+                      : String.valueOf(it.remainingRedundancyWithoutWorst()))
               .orElse(""),
           Figures.duration(a.meanTimeToRepair()),
           claim.waterfall().step(Waterfall.Cause.INDEPENDENT).nines().toString(),

@@ -112,10 +112,8 @@ public record EventEndpoints(
     }
     var all =
         destinations.all().stream()
-            .map(
-                each ->
-                    new EventsView.Destination(
-                        each.arn(), each.config().address(), each.isStored()))
+            .map(each ->
+                new EventsView.Destination(each.arn(), each.config().address(), each.isStored()))
             .toList();
     return new EventsView(all, rows);
   }

@@ -101,14 +101,13 @@ record AccessView(
 
   static List<StatementView> statements(String policy, List<Policy.StatementResult> statements) {
     return statements.stream()
-        .map(
-            each ->
-                new StatementView(
-                    policy,
-                    each.statement(),
-                    each.isDeny() ? "deny" : "allow",
-                    each.mismatch(),
-                    String.join(" and ", each.open())))
+        .map(each ->
+            new StatementView(
+                policy,
+                each.statement(),
+                each.isDeny() ? "deny" : "allow",
+                each.mismatch(),
+                String.join(" and ", each.open())))
         .toList();
   }
 

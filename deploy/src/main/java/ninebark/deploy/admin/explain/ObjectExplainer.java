@@ -155,14 +155,13 @@ record ObjectExplainer(
   private static Optional<Integer> remainingDrives(List<Stripe> stripes, FailureDomains tree) {
     return stripes.stream()
         .filter(_ -> tree.hasSharedDrives())
-        .map(
-            stripe ->
-                StripeSpread.of(
-                    stripe.shards().stream()
-                        .filter(shard -> shard.state() == ObjectView.State.STORED)
-                        .map(shard -> tree.drive(DiskId.parse(shard.disk())))
-                        .toList(),
-                    stripe.remainingRedundancy()))
+        .map(stripe ->
+            StripeSpread.of(
+                stripe.shards().stream()
+                    .filter(shard -> shard.state() == ObjectView.State.STORED)
+                    .map(shard -> tree.drive(DiskId.parse(shard.disk())))
+                    .toList(),
+                stripe.remainingRedundancy()))
         .map(StripeSpread::survivedDrives)
         .min(Comparator.naturalOrder());
   }

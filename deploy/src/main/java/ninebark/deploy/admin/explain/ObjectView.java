@@ -121,37 +121,30 @@ record ObjectView(
         "s3://%s/%s%nversion %s, %s, %s%n"
             .formatted(
                 bucket, Terminal.printable(key), version, Amounts.bytes(bytes), storageClass));
-    restoredFrom.ifPresent(
-        from ->
-            text.append(
-                "restored: readable from %s until %s%n"
-                    .formatted(from, restoredUntil.orElseThrow())));
-    nextAction.ifPresent(
-        next ->
-            text.append(
-                "next lifecycle action: %s at %s by rule %s%n"
-                    .formatted(next.action(), next.at(), next.rule())));
-    examinedBytes.ifPresent(
-        examined ->
-            text.append(
-                "only the first %s were examined and are described below; 'ninebark status' covers all data%n"
-                    .formatted(Amounts.bytes(examined))));
-    bytesByTier.forEach(
-        (tier, remote) ->
-            text.append(
-                "%s are in the remote tier %s: one copy, at its provider%n"
-                    .formatted(Amounts.bytes(remote), tier)));
+    restoredFrom.ifPresent(from ->
+        text.append(
+            "restored: readable from %s until %s%n".formatted(from, restoredUntil.orElseThrow())));
+    nextAction.ifPresent(next ->
+        text.append(
+            "next lifecycle action: %s at %s by rule %s%n"
+                .formatted(next.action(), next.at(), next.rule())));
+    examinedBytes.ifPresent(examined ->
+        text.append(
+            "only the first %s were examined and are described below; 'ninebark status' covers all data%n"
+                .formatted(Amounts.bytes(examined))));
+    bytesByTier.forEach((tier, remote) ->
+        text.append(
+            "%s are in the remote tier %s: one copy, at its provider%n"
+                .formatted(Amounts.bytes(remote), tier)));
     if (inlineBytes > 0 || (stripeCount == 0 && bytesByTier.isEmpty())) {
       text.append(Amounts.bytes(inlineBytes) + " are stored in the index, on all its replicas\n");
     }
     lostWith.ifPresent(failures -> text.append(redundancy(failures)));
     remainingDrives
         .filter(count -> count >= 0)
-        .ifPresent(
-            count ->
-                text.append(
-                    "but disks share physical drives, of which %d may fail now%n"
-                        .formatted(count)));
+        .ifPresent(count ->
+            text.append(
+                "but disks share physical drives, of which %d may fail now%n".formatted(count)));
     var distinct = distinctStripes();
     distinct.stream().limit(MAX_PRINTED_STRIPES).forEach(one -> text.append(text(one)));
     if (distinct.size() > MAX_PRINTED_STRIPES) {

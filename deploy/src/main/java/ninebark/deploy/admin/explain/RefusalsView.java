@@ -27,19 +27,18 @@ record RefusalsView(List<Refusal> refusals) {
   static RefusalsView of(List<RecentRefusals.Refusal> refusals) {
     return new RefusalsView(
         refusals.stream()
-            .map(
-                each ->
-                    new Refusal(
-                        each.at(),
-                        each.requestId(),
-                        each.principal(),
-                        each.action(),
-                        each.resource(),
-                        switch (each.explanation().decision()) {
-                          case Authorizer.Decision.Deny(var _, var reason) -> reason;
-                          // The policies changed between the decision and its explanation.
-                          case Authorizer.Decision.Allow() -> "";
-                        }))
+            .map(each ->
+                new Refusal(
+                    each.at(),
+                    each.requestId(),
+                    each.principal(),
+                    each.action(),
+                    each.resource(),
+                    switch (each.explanation().decision()) {
+                      case Authorizer.Decision.Deny(var _, var reason) -> reason;
+                      // The policies changed between the decision and its explanation.
+                      case Authorizer.Decision.Allow() -> "";
+                    }))
             .toList());
   }
 
@@ -50,10 +49,8 @@ record RefusalsView(List<Refusal> refusals) {
     var table = new Table("request", "refused", "principal", "action", "resource");
     refusals.stream()
         .limit(MAX_PRINTED)
-        .forEach(
-            each ->
-                table.row(
-                    each.request(), each.at(), each.principal(), each.action(), each.resource()));
+        .forEach(each ->
+            table.row(each.request(), each.at(), each.principal(), each.action(), each.resource()));
     return table.text() + "\nFor the reason: ninebark explain request ID\n";
   }
 }

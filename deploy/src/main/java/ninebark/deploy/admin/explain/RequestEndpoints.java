@@ -39,10 +39,9 @@ public record RequestEndpoints(
     var id = request.parameter(ID);
     var refusal =
         id.flatMap(refusals::refusal)
-            .map(
-                found ->
-                    AccessView.of(
-                        found.action(), found.resource(), found.principal(), found.explanation()));
+            .map(found ->
+                AccessView.of(
+                    found.action(), found.resource(), found.principal(), found.explanation()));
     var times = id.flatMap(slowRequests::find).map(found -> TimesView.of(found, map.get()));
     return refusal.isEmpty() && times.isEmpty() ? unknown(id) : json(refusal, times);
   }

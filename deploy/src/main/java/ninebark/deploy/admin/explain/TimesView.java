@@ -60,13 +60,12 @@ record TimesView(
         milliseconds(request.duration().toNanos()),
         parts(request),
         request.steps().stream()
-            .map(
-                step ->
-                    new Single(
-                        milliseconds(step.startNanos() - request.startedNanos()),
-                        milliseconds(step.nanos()),
-                        step.kind().label(),
-                        about(step, map)))
+            .map(step ->
+                new Single(
+                    milliseconds(step.startNanos() - request.startedNanos()),
+                    milliseconds(step.nanos()),
+                    step.kind().label(),
+                    about(step, map)))
             .toList());
   }
 
@@ -164,15 +163,14 @@ record TimesView(
         return "no recent request was slow\n";
       }
       var table = new Table("request", "ended", "took", "mostly", "operation", "resource");
-      requests.forEach(
-          each ->
-              table.row(
-                  each.request,
-                  each.ended,
-                  TimesView.text(each.milliseconds),
-                  each.parts.getFirst().what,
-                  each.operation,
-                  each.resource));
+      requests.forEach(each ->
+          table.row(
+              each.request,
+              each.ended,
+              TimesView.text(each.milliseconds),
+              each.parts.getFirst().what,
+              each.operation,
+              each.resource));
       return table.text();
     }
   }

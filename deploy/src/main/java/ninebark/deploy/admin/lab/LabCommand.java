@@ -65,7 +65,8 @@ public final class LabCommand extends CommandGroup {
         %s
         The sample, s3://lab/sample, has %s in one stripe:
 
-        %s"""
+        %s\
+        """
             .formatted(
                 LabStore.GRACE_SECONDS,
                 store.describe(),

@@ -241,15 +241,14 @@ final class LabStore {
           : Observation.State.DESTROYED;
     }
     return find(stripe, place.shard, drive)
-        .map(
-            found ->
-                !found.isIntact()
-                    ? Observation.State.CORRUPT
-                    : switch (place.state) {
-                      case "stored" -> Observation.State.INTACT;
-                      case "offline" -> Observation.State.STOPPED;
-                      default -> Observation.State.MISSING;
-                    })
+        .map(found ->
+            !found.isIntact()
+                ? Observation.State.CORRUPT
+                : switch (place.state) {
+                  case "stored" -> Observation.State.INTACT;
+                  case "offline" -> Observation.State.STOPPED;
+                  default -> Observation.State.MISSING;
+                })
         .orElse(Observation.State.MISSING);
   }
 

@@ -124,38 +124,35 @@ final class ClassUsage {
 
   private ClassesView view(StorageCosts costs, long deletedBytes, boolean isSpaceEstimated) {
     var all = new ArrayList<ClassesView.StorageClass>();
-    sums.forEach(
-        (name, sum) -> {
-          var config = Optional.ofNullable(settings.classes().get(sum.equivalentClass));
-          var kind = Optional.ofNullable(settings.available().byName().get(sum.equivalentClass));
-          all.add(
-              new ClassesView.StorageClass(
-                  name,
-                  kind.map(
-                      one ->
-                          costs.tiers().containsKey(sum.equivalentClass)
-                              ? "remote"
-                              : one.longTermKind().withoutCompression().toString()),
-                  config.flatMap(StorageClassConfig::compression).isPresent(),
-                  config.flatMap(StorageClassConfig::archive).isPresent(),
-                  sum.count,
-                  sum.bytes,
-                  sum.onDisks.bytes(),
-                  sum.remoteBytes,
-                  sum.onDisks.shards(),
-                  costs
-                      .ofStored(sum.equivalentClass, sum.onDisks.bytes())
-                      .plus(costs.ofRemote(sum.equivalentClass, sum.remoteBytes))
-                      .perMonth(),
-                  settings.available().refusal(name)));
-        });
+    sums.forEach((name, sum) -> {
+      var config = Optional.ofNullable(settings.classes().get(sum.equivalentClass));
+      var kind = Optional.ofNullable(settings.available().byName().get(sum.equivalentClass));
+      all.add(
+          new ClassesView.StorageClass(
+              name,
+              kind.map(one ->
+                  costs.tiers().containsKey(sum.equivalentClass)
+                      ? "remote"
+                      : one.longTermKind().withoutCompression().toString()),
+              config.flatMap(StorageClassConfig::compression).isPresent(),
+              config.flatMap(StorageClassConfig::archive).isPresent(),
+              sum.count,
+              sum.bytes,
+              sum.onDisks.bytes(),
+              sum.remoteBytes,
+              sum.onDisks.shards(),
+              costs
+                  .ofStored(sum.equivalentClass, sum.onDisks.bytes())
+                  .plus(costs.ofRemote(sum.equivalentClass, sum.remoteBytes))
+                  .perMonth(),
+              settings.available().refusal(name)));
+    });
     var untiered =
         sums.values().stream()
-            .map(
-                sum ->
-                    sum.equivalentClass.equals(StorageClasses.STANDARD)
-                        ? costs.ofStored(StorageClasses.STANDARD, sum.onDisks.bytes())
-                        : costs.ofData(Map.of(StorageClasses.STANDARD, sum.stripedBytes)))
+            .map(sum ->
+                sum.equivalentClass.equals(StorageClasses.STANDARD)
+                    ? costs.ofStored(StorageClasses.STANDARD, sum.onDisks.bytes())
+                    : costs.ofData(Map.of(StorageClasses.STANDARD, sum.stripedBytes)))
             .reduce(StorageCosts.Cost.NOTHING, StorageCosts.Cost::plus);
     return new ClassesView(List.copyOf(all), deletedBytes, untiered, isSpaceEstimated);
   }
@@ -178,10 +175,8 @@ final class ClassUsage {
             switch (extent.location()) {
               case Extent.OwnStripe _, Extent.InPack _ ->
                   map.group(extent.group())
-                      .ifPresent(
-                          group ->
-                              sum.onDisks =
-                                  sum.onDisks.plus(StoredSize.of(group.scheme(), extent), 1));
+                      .ifPresent(group ->
+                          sum.onDisks = sum.onDisks.plus(StoredSize.of(group.scheme(), extent), 1));
               case Extent.Remote _ -> sum.remoteBytes += extent.storedLength();
             }
           }

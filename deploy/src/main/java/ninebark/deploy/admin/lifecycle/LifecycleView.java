@@ -40,31 +40,29 @@ record LifecycleView(long overdueSeconds, List<BucketRules> buckets) {
     return new LifecycleView(
         status.overdue().toSeconds(),
         status.buckets().stream()
-            .map(
-                one ->
-                    new BucketRules(
-                        one.bucket().name().value(),
-                        one.latestProgress()
-                            .map(
-                                run ->
-                                    new Run(
-                                        run.epoch() != one.bucket().epoch(),
-                                        run.started(),
-                                        run.versionCount(),
-                                        run.actionCount(),
-                                        switch (run.stage()) {
-                                          case Stage.Versions _ -> "versions";
-                                          case Stage.Uploads _ -> "uploads";
-                                          case Stage.Finished _ -> "finished";
-                                        },
-                                        switch (run.stage()) {
-                                          case Stage.Versions(var key) -> key.map(ObjectKey::value);
-                                          case Stage.Uploads(var key) -> key.map(ObjectKey::value);
-                                          case Stage.Finished _ -> Optional.empty();
-                                        },
-                                        run.stage() instanceof Stage.Finished(var at)
-                                            ? Optional.of(at)
-                                            : Optional.empty()))))
+            .map(one ->
+                new BucketRules(
+                    one.bucket().name().value(),
+                    one.latestProgress()
+                        .map(run ->
+                            new Run(
+                                run.epoch() != one.bucket().epoch(),
+                                run.started(),
+                                run.versionCount(),
+                                run.actionCount(),
+                                switch (run.stage()) {
+                                  case Stage.Versions _ -> "versions";
+                                  case Stage.Uploads _ -> "uploads";
+                                  case Stage.Finished _ -> "finished";
+                                },
+                                switch (run.stage()) {
+                                  case Stage.Versions(var key) -> key.map(ObjectKey::value);
+                                  case Stage.Uploads(var key) -> key.map(ObjectKey::value);
+                                  case Stage.Finished _ -> Optional.empty();
+                                },
+                                run.stage() instanceof Stage.Finished(var at)
+                                    ? Optional.of(at)
+                                    : Optional.empty()))))
             .toList());
   }
 

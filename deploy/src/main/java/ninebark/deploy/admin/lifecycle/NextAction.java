@@ -53,12 +53,11 @@ public record NextAction(
       return Optional.empty();
     }
     return find(bucket, key, version)
-        .<DueAction>flatMap(
-            found ->
-                switch (evaluator.get().evaluate(found, classOrder.get(), day, clock.instant())) {
-                  case LifecycleDecision.Act(var due) -> Optional.of(due);
-                  case LifecycleDecision.Keep(var until) -> until;
-                })
+        .<DueAction>flatMap(found ->
+            switch (evaluator.get().evaluate(found, classOrder.get(), day, clock.instant())) {
+              case LifecycleDecision.Act(var due) -> Optional.of(due);
+              case LifecycleDecision.Keep(var until) -> until;
+            })
         .map(due -> new Planned(name(due.action(), bucket.versioning()), due.at(), due.rule()));
   }
 

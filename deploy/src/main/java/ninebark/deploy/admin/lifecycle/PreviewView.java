@@ -48,26 +48,24 @@ record PreviewView(
     var space = new ArrayList<Space>();
     forecast
         .bytes()
-        .forEach(
-            (days, bytes) -> {
-              if (space.isEmpty() || !space.getLast().bytesByClass.equals(bytes)) {
-                space.add(new Space(days, bytes, costs.ofData(bytes)));
-              }
-            });
+        .forEach((days, bytes) -> {
+          if (space.isEmpty() || !space.getLast().bytesByClass.equals(bytes)) {
+            space.add(new Space(days, bytes, costs.ofData(bytes)));
+          }
+        });
     return new PreviewView(
         bucket.name().value(),
         forecast.at(),
         forecast.versionCount(),
         forecast.uploadCount(),
         forecast.lines().stream()
-            .map(
-                line ->
-                    new Effect(
-                        line.rule(),
-                        NextAction.name(line.action(), bucket.versioning())
-                            + line.from().map(from -> " from " + from).orElse(""),
-                        line.first(),
-                        line.byHorizon()))
+            .map(line ->
+                new Effect(
+                    line.rule(),
+                    NextAction.name(line.action(), bucket.versioning())
+                        + line.from().map(from -> " from " + from).orElse(""),
+                    line.first(),
+                    line.byHorizon()))
             .toList(),
         forecast.idleRules(),
         forecast.unaffected(),

@@ -24,16 +24,15 @@ record ReencodingView(List<Progress> reencodings) {
   static ReencodingView of(List<Reencoding> all) {
     return new ReencodingView(
         all.stream()
-            .map(
-                one ->
-                    new Progress(
-                        one.storageClass(),
-                        one.stage(),
-                        one.started(),
-                        one.counts().examined(),
-                        one.counts().rewritten(),
-                        one.counts().rewrittenBytes(),
-                        one.counts().failed()))
+            .map(one ->
+                new Progress(
+                    one.storageClass(),
+                    one.stage(),
+                    one.started(),
+                    one.counts().examined(),
+                    one.counts().rewritten(),
+                    one.counts().rewrittenBytes(),
+                    one.counts().failed()))
             .toList());
   }
 

@@ -47,13 +47,11 @@ public record StorageCosts(Map<String, Rate> rates, Map<String, Rate> tiers) {
     String text() {
       return perMonth
           .map(BigDecimal::valueOf)
-          .map(
-              amount ->
-                  amount
-                      .setScale(
-                          Math.max(2, amount.scale() - amount.precision() + 2),
-                          RoundingMode.HALF_UP)
-                      .toPlainString())
+          .map(amount ->
+              amount
+                  .setScale(
+                      Math.max(2, amount.scale() - amount.precision() + 2), RoundingMode.HALF_UP)
+                  .toPlainString())
           .orElse("-");
     }
 
@@ -120,15 +118,14 @@ public record StorageCosts(Map<String, Rate> rates, Map<String, Rate> tiers) {
   /** Estimates the cost of data, given by class, without the gain of compression. */
   Cost ofData(Map<String, Long> bytes) {
     return bytes.entrySet().stream()
-        .map(
-            data ->
-                tiers.containsKey(data.getKey())
-                    ? ofRemote(data.getKey(), data.getValue())
-                    : ofStored(
-                        data.getKey(),
-                        Math.round(
-                            data.getValue().doubleValue()
-                                * rates.getOrDefault(data.getKey(), UNKNOWN).storedPerByte)))
+        .map(data ->
+            tiers.containsKey(data.getKey())
+                ? ofRemote(data.getKey(), data.getValue())
+                : ofStored(
+                    data.getKey(),
+                    Math.round(
+                        data.getValue().doubleValue()
+                            * rates.getOrDefault(data.getKey(), UNKNOWN).storedPerByte)))
         .reduce(Cost.NOTHING, Cost::plus);
   }
 }

@@ -98,10 +98,9 @@ public record MaintenanceEndpoints(
     }
     return check(Set.of(machine), marked).obstacles().stream()
         .findFirst()
-        .map(
-            reason ->
-                "%s can be removed only after the maintenance of %s, because %s"
-                    .formatted(machine, Roster.list(others), reason));
+        .map(reason ->
+            "%s can be removed only after the maintenance of %s, because %s"
+                .formatted(machine, Roster.list(others), reason));
   }
 
   private Response start(Request request) throws IOException {

@@ -236,11 +236,10 @@ public final class MigrateCommand implements Callable<Integer> {
             + "\nThe old store downloads these from its providers, which may charge for that. They need space on the disks of the new store.");
     Stream.of("GLACIER", "DEEP_ARCHIVE")
         .filter(tiers::containsKey)
-        .forEach(
-            name ->
-                report(
-                    "Objects that rules move to %1$s need RestoreObject in the new store, unless it has 'classes: {%1$s: {archive: null}}'."
-                        .formatted(name)));
+        .forEach(name ->
+            report(
+                "Objects that rules move to %1$s need RestoreObject in the new store, unless it has 'classes: {%1$s: {archive: null}}'."
+                    .formatted(name)));
     return isConfirmed || !Terminal.isPresent() || Terminal.confirms("Copy them?");
   }
 
@@ -273,15 +272,14 @@ public final class MigrateCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     var counting =
         Thread.ofVirtual()
-            .unstarted(
-                () -> {
-                  try {
-                    migration.count(progress);
-                  } catch (IOException | InterruptedException unknown) {
-                    // Without a total, the progress has no estimate.
-                    Thread.currentThread().interrupt();
-                  }
-                });
+            .unstarted(() -> {
+              try {
+                migration.count(progress);
+              } catch (IOException | InterruptedException unknown) {
+                // Without a total, the progress has no estimate.
+                Thread.currentThread().interrupt();
+              }
+            });
     var copying = new FutureTask<>(() -> migration.copyMissing(progress, report, deletions));
     var thread = Thread.ofVirtual().start(copying);
     if (withTotal) {

@@ -22,14 +22,14 @@ public record InvitationView(
   String text() {
     boolean stores = roles.contains(ProcessRole.STORAGE);
     return """
-        On the new machine, run this command with %s:
+    On the new machine, run this command with %s:
 
-          ninebark server --join %s %s
+      ninebark server --join %s %s
 
-        %s
-        The token admits one machine until %s. Keep it secret: that machine receives %s.
-        This machine is %s in the AZ %s. The others must reach it at %s, ports %d to %d.
-        """
+    %s
+    The token admits one machine until %s. Keep it secret: that machine receives %s.
+    This machine is %s in the AZ %s. The others must reach it at %s, ports %d to %d.
+    """
         .formatted(
             stores ? "the folders of its empty drives" : "an empty data folder",
             token,

@@ -87,19 +87,14 @@ public record QuotaEndpoints(
       var _ = identities.refresh();
       return identities
           .principal(user.get())
-          .map(
-              found ->
-                  new Rate.Target(
-                      found.account().number(), Rate.Scope.USER, found.client().user()));
+          .map(found ->
+              new Rate.Target(found.account().number(), Rate.Scope.USER, found.client().user()));
     }
     return bucket(request)
-        .map(
-            found ->
-                new Rate.Target(found.owner().number(), Rate.Scope.BUCKET, found.name().value()))
-        .or(
-            () ->
-                account(request)
-                    .map(found -> new Rate.Target(found.number(), Rate.Scope.ACCOUNT, "")));
+        .map(found ->
+            new Rate.Target(found.owner().number(), Rate.Scope.BUCKET, found.name().value()))
+        .or(() ->
+            account(request).map(found -> new Rate.Target(found.number(), Rate.Scope.ACCOUNT, "")));
   }
 
   private Response show(Request request) throws IOException {

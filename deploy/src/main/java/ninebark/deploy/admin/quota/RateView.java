@@ -29,12 +29,11 @@ record RateView(List<Row> rates) {
   static RateView of(Map<Rate.Target, Rate> rates, UnaryOperator<String> names) {
     return new RateView(
         rates.entrySet().stream()
-            .map(
-                each ->
-                    new Row(
-                        label(each.getKey(), names),
-                        each.getValue().requests(),
-                        each.getValue().bytes()))
+            .map(each ->
+                new Row(
+                    label(each.getKey(), names),
+                    each.getValue().requests(),
+                    each.getValue().bytes()))
             .sorted(Comparator.comparing(Row::target))
             .toList());
   }

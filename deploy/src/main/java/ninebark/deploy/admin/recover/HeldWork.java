@@ -82,20 +82,19 @@ public record HeldWork(
             index, bucket, evaluator.get(), classOrder.get(), config, clock.instant());
     var texts = new ArrayList<String>();
     for (var line : forecast.lines()) {
-      SOON.forEach(
-          (horizon, when) -> {
-            var tally = line.byHorizon().get(horizon);
-            if (tally != null) {
-              texts.add(
-                  "rule %s: %s, %s (%s), %s"
-                      .formatted(
-                          line.rule(),
-                          NextAction.name(line.action(), bucket.versioning()),
-                          Amounts.count(tally.count(), "time"),
-                          Amounts.bytes(tally.bytes()),
-                          when));
-            }
-          });
+      SOON.forEach((horizon, when) -> {
+        var tally = line.byHorizon().get(horizon);
+        if (tally != null) {
+          texts.add(
+              "rule %s: %s, %s (%s), %s"
+                  .formatted(
+                      line.rule(),
+                      NextAction.name(line.action(), bucket.versioning()),
+                      Amounts.count(tally.count(), "time"),
+                      Amounts.bytes(tally.bytes()),
+                      when));
+        }
+      });
     }
     return texts.isEmpty() ? List.of("no lifecycle rule is due in the next 24 hours") : texts;
   }
@@ -104,18 +103,16 @@ public record HeldWork(
     var waiting = new TreeMap<String, Long>();
     for (var feed : index.query(new Query.FindFeeds(bucket.id()))) {
       feed.positions()
-          .forEach(
-              (consumer, position) ->
-                  waiting.merge(consumer, feed.last() - Math.max(0, position), Long::sum));
+          .forEach((consumer, position) ->
+              waiting.merge(consumer, feed.last() - Math.max(0, position), Long::sum));
     }
     var texts = new ArrayList<String>();
-    waiting.forEach(
-        (consumer, count) ->
-            texts.add(
-                (ChangeFeed.isReplication(consumer)
-                        ? "replication sends %s to %s, and then whatever that site lacks"
-                        : "notifications announce %s to %s")
-                    .formatted(Amounts.count(count, "change"), consumer)));
+    waiting.forEach((consumer, count) ->
+        texts.add(
+            (ChangeFeed.isReplication(consumer)
+                    ? "replication sends %s to %s, and then whatever that site lacks"
+                    : "notifications announce %s to %s")
+                .formatted(Amounts.count(count, "change"), consumer)));
     for (var id : InventoryDocument.FAMILY.ids(bucket)) {
       texts.add("the inventory " + id + " is written when it is due");
     }
@@ -144,12 +141,11 @@ public record HeldWork(
     }
     backup
         .status()
-        .ifPresent(
-            status ->
-                effects.add(
-                    new HoldView.Effect(
-                        "backup",
-                        "continues at %s with the restored state, and deletes expired restore points there; if that folder has newer restore points than this store knows, the backup stops instead"
-                            .formatted(status.url()))));
+        .ifPresent(status ->
+            effects.add(
+                new HoldView.Effect(
+                    "backup",
+                    "continues at %s with the restored state, and deletes expired restore points there; if that folder has newer restore points than this store knows, the backup stops instead"
+                        .formatted(status.url()))));
   }
 }

@@ -97,10 +97,8 @@ public final class LostWritesReport {
             .formatted(
                 Amounts.count(differenceCount, "difference"),
                 target
-                    .map(
-                        to ->
-                            "Saved %s in %s."
-                                .formatted(Amounts.count(savedCount, "object"), to.folder))
+                    .map(to ->
+                        "Saved %s in %s.".formatted(Amounts.count(savedCount, "object"), to.folder))
                     .orElse("Add --to DIR to save the objects.")));
     if (problemCount > 0) {
       out.accept(

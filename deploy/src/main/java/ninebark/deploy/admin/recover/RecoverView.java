@@ -130,15 +130,11 @@ public record RecoverView(boolean recovered, RecoveryResult result) {
             + Amounts.bytes(total.bytes())
             + "\n");
     if (list) {
-      items.forEach(
-          item ->
-              text.append(
-                  "  s3://%s/%s  %s  %s%n"
-                      .formatted(
-                          item.bucket(),
-                          item.key(),
-                          Amounts.bytes(item.bytes()),
-                          item.description())));
+      items.forEach(item ->
+          text.append(
+              "  s3://%s/%s  %s  %s%n"
+                  .formatted(
+                      item.bucket(), item.key(), Amounts.bytes(item.bytes()), item.description())));
       if (total.objects() > items.size()) {
         text.append("  and " + (total.objects() - items.size()) + " more\n");
       }

@@ -218,15 +218,11 @@ public final class ReplicateCommand extends CommandGroup {
             .toList();
     for (var bucket : select(buckets, names)) {
       var _ =
-          server.send(
-              admin ->
-                  admin.command(
-                      ReplicateEndpoints.STOP,
-                      Map.of(
-                          ReplicateEndpoints.BUCKET,
-                          bucket,
-                          ReplicateEndpoints.ENDPOINT,
-                          endpoint)));
+          server.send(admin ->
+              admin.command(
+                  ReplicateEndpoints.STOP,
+                  Map.of(
+                      ReplicateEndpoints.BUCKET, bucket, ReplicateEndpoints.ENDPOINT, endpoint)));
       report("bucket " + bucket + ": is no longer replicated");
     }
     return ExitCode.OK;

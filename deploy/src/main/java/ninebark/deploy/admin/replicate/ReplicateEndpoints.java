@@ -112,14 +112,13 @@ public record ReplicateEndpoints(
 
   private List<ReplicationView.Arrival> arrivals() throws IOException {
     return Arrival.all(index).stream()
-        .map(
-            each ->
-                new ReplicationView.Arrival(
-                    each.address(),
-                    each.state().complete(),
-                    each.state().complete().map(this::ageSeconds).orElse(0L),
-                    each.state().equalAt().map(this::ageSeconds),
-                    each.state().missingCount()))
+        .map(each ->
+            new ReplicationView.Arrival(
+                each.address(),
+                each.state().complete(),
+                each.state().complete().map(this::ageSeconds).orElse(0L),
+                each.state().equalAt().map(this::ageSeconds),
+                each.state().missingCount()))
         .toList();
   }
 
@@ -177,22 +176,21 @@ public record ReplicateEndpoints(
       throws IOException {
     long newest = identities.newestEpoch();
     return states.stream()
-        .map(
-            state ->
-                new ReplicationView.Row(
-                    "",
-                    Optional.of(state.arn()),
-                    state.epoch() == 0
-                        ? Optional.empty()
-                        : Optional.of(Math.max(0, newest - state.epoch())),
-                    state
-                        .failure()
-                        .map(each -> Duration.between(each.since(), clock.instant()).toSeconds())
-                        .orElse(0L),
-                    0,
-                    state.failure().map(ChangeSender.Failure::reason).or(state::difference),
-                    false,
-                    Optional.empty()))
+        .map(state ->
+            new ReplicationView.Row(
+                "",
+                Optional.of(state.arn()),
+                state.epoch() == 0
+                    ? Optional.empty()
+                    : Optional.of(Math.max(0, newest - state.epoch())),
+                state
+                    .failure()
+                    .map(each -> Duration.between(each.since(), clock.instant()).toSeconds())
+                    .orElse(0L),
+                0,
+                state.failure().map(ChangeSender.Failure::reason).or(state::difference),
+                false,
+                Optional.empty()))
         .toList();
   }
 

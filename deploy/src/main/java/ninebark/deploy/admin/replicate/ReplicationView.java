@@ -162,10 +162,9 @@ record ReplicationView(
                     : ". New ones will be within seconds")
                 + ". 'ninebark replicate start' replicates them too.\n")
         + refused().stream()
-            .map(
-                row ->
-                    "bucket %s: cannot be replicated: %s\n"
-                        .formatted(row.bucket(), row.failure().orElseThrow()))
+            .map(row ->
+                "bucket %s: cannot be replicated: %s\n"
+                    .formatted(row.bucket(), row.failure().orElseThrow()))
             .collect(Collectors.joining());
   }
 }

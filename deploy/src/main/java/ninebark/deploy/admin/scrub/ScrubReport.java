@@ -37,10 +37,9 @@ final class ScrubReport {
 
   private String pause() {
     return view.pausedUntil()
-        .map(
-            until ->
-                "Scrubbing is paused for %s; to continue now: 'ninebark disk scrub resume'%n%n"
-                    .formatted(Amounts.span(now, until)))
+        .map(until ->
+            "Scrubbing is paused for %s; to continue now: 'ninebark disk scrub resume'%n%n"
+                .formatted(Amounts.span(now, until)))
         .orElse("");
   }
 
@@ -62,25 +61,24 @@ final class ScrubReport {
         .sorted(NaturalOrder.of(ScrubReport::name))
         .collect(
             Collectors.groupingBy(ScrubReport::machine, LinkedHashMap::new, Collectors.toList()))
-        .forEach(
-            (machine, own) -> {
-              long damaged = own.stream().mapToLong(ScrubView.Disk::damaged).sum();
-              table.row(
-                  machine,
-                  own.stream().filter(disk -> disk.state() != DiskState.OFFLINE).count()
-                      + " of "
-                      + own.size()
-                      + " online",
-                  Amounts.bytes(own.stream().mapToLong(ScrubView.Disk::heldBytes).sum()),
-                  own.stream().filter(ScrubView.Disk::done).count() + " done",
-                  Amounts.span(
-                      own.stream()
-                          .map(ScrubView.Disk::oldestUnverified)
-                          .min(Instant::compareTo)
-                          .orElseThrow(),
-                      now),
-                  damaged == 0 ? "none" : damaged + " REPAIRED OR IN REPAIR");
-            });
+        .forEach((machine, own) -> {
+          long damaged = own.stream().mapToLong(ScrubView.Disk::damaged).sum();
+          table.row(
+              machine,
+              own.stream().filter(disk -> disk.state() != DiskState.OFFLINE).count()
+                  + " of "
+                  + own.size()
+                  + " online",
+              Amounts.bytes(own.stream().mapToLong(ScrubView.Disk::heldBytes).sum()),
+              own.stream().filter(ScrubView.Disk::done).count() + " done",
+              Amounts.span(
+                  own.stream()
+                      .map(ScrubView.Disk::oldestUnverified)
+                      .min(Instant::compareTo)
+                      .orElseThrow(),
+                  now),
+              damaged == 0 ? "none" : damaged + " REPAIRED OR IN REPAIR");
+        });
     return table.text() + "\nWith --json, each disk is shown.\n";
   }
 
@@ -128,10 +126,9 @@ final class ScrubReport {
     var repair = view.repair();
     var waiting =
         repair.waitingByRemainingRedundancy().entrySet().stream()
-            .map(
-                entry ->
-                    "%s that can lose %d more shards"
-                        .formatted(Amounts.count(entry.getValue(), "stripe"), entry.getKey()))
+            .map(entry ->
+                "%s that can lose %d more shards"
+                    .formatted(Amounts.count(entry.getValue(), "stripe"), entry.getKey()))
             .collect(Collectors.joining(", "));
     return (waiting.isEmpty()
             ? "nothing to repair"
@@ -157,17 +154,16 @@ final class ScrubReport {
   private String check() {
     return view.check()
             .finished()
-            .map(
-                last ->
-                    "%s ago: %s with %s, %d lost; %s missing, %d misplaced; %s unreferenced and deleted"
-                        .formatted(
-                            Amounts.span(last.ended().orElse(now), now),
-                            Amounts.count(last.counts().get(Count.REFERENCED_STRIPES), "stripe"),
-                            Amounts.bytes(last.counts().get(Count.REFERENCED_BYTES)),
-                            last.counts().get(Count.LOST_STRIPES),
-                            Amounts.count(last.counts().get(Count.MISSING_SHARDS), "shard"),
-                            last.counts().get(Count.MISPLACED_SHARDS),
-                            Amounts.bytes(last.counts().get(Count.ORPHAN_BYTES))))
+            .map(last ->
+                "%s ago: %s with %s, %d lost; %s missing, %d misplaced; %s unreferenced and deleted"
+                    .formatted(
+                        Amounts.span(last.ended().orElse(now), now),
+                        Amounts.count(last.counts().get(Count.REFERENCED_STRIPES), "stripe"),
+                        Amounts.bytes(last.counts().get(Count.REFERENCED_BYTES)),
+                        last.counts().get(Count.LOST_STRIPES),
+                        Amounts.count(last.counts().get(Count.MISSING_SHARDS), "shard"),
+                        last.counts().get(Count.MISPLACED_SHARDS),
+                        Amounts.bytes(last.counts().get(Count.ORPHAN_BYTES))))
             .orElse("not completed yet")
         + (view.check().running().isEmpty() ? "" : "; the next one is running");
   }
@@ -182,13 +178,12 @@ final class ScrubReport {
           .formatted();
     }
     return view.check().lost().stream()
-        .map(
-            lost ->
-                "LOST  %s, stripe %s of %s%n"
-                    .formatted(
-                        lost.object().orElse("unknown object"),
-                        lost.stripe(),
-                        Amounts.bytes(lost.bytes())))
+        .map(lost ->
+            "LOST  %s, stripe %s of %s%n"
+                .formatted(
+                    lost.object().orElse("unknown object"),
+                    lost.stripe(),
+                    Amounts.bytes(lost.bytes())))
         .collect(Collectors.joining());
   }
 }

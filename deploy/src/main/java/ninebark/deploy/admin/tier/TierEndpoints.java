@@ -40,11 +40,10 @@ public record TierEndpoints(
               return Response.json(new TiersView(worker.status(), usage));
             }),
         ADD,
-        change(
-            (_, request) ->
-                commands.add(
-                    AdminJson.read(request.document(), TierAdmin.Settings.class),
-                    request.accessKeyId())),
+        change((_, request) ->
+            commands.add(
+                AdminJson.read(request.document(), TierAdmin.Settings.class),
+                request.accessKeyId())),
         CHECK,
         change((name, request) -> worker.startCheck(name, isSet(request, BackupEndpoints.ALL))),
         CHECK + BackupEndpoints.PROGRESS,
@@ -64,11 +63,10 @@ public record TierEndpoints(
   private AdminEndpoint change(Change change) {
     return AdminEndpoint.post(
         AdminAction.MANAGE_DISKS,
-        BackupEndpoints.refusing(
-            request -> {
-              change.apply(request.parameter(NAME).orElse(""), request);
-              return Response.json(new TiersView(worker.status(), Map.of()));
-            }));
+        BackupEndpoints.refusing(request -> {
+          change.apply(request.parameter(NAME).orElse(""), request);
+          return Response.json(new TiersView(worker.status(), Map.of()));
+        }));
   }
 
   private void drain(String name) throws IOException {

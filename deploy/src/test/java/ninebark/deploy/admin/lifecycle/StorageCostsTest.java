@@ -23,10 +23,9 @@ class StorageCostsTest {
   private static StorageCosts costs(Map<String, Double> prices) {
     var disks =
         IntStream.range(0, 4)
-            .mapToObj(
-                i ->
-                    new DiskLocation(new DiskId(new UUID(0, i)), "n", "r", "a", 1)
-                        .withDeviceClass(Optional.of(i == 0 ? "flash" : "hdd")))
+            .mapToObj(i ->
+                new DiskLocation(new DiskId(new UUID(0, i)), "n", "r", "a", 1)
+                    .withDeviceClass(Optional.of(i == 0 ? "flash" : "hdd")))
             .toList();
     var group =
         new PlacementGroup(

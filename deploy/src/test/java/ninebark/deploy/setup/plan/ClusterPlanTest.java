@@ -98,10 +98,9 @@ class ClusterPlanTest {
   void disks_that_are_added_permit_a_better_scheme() throws Exception {
     var disks =
         IntStream.range(0, 14)
-            .mapToObj(
-                disk ->
-                    new DiskLocation(
-                        new DiskId(new UUID(0, disk)), "node", "node", "az-" + disk % 4, 1))
+            .mapToObj(disk ->
+                new DiskLocation(
+                    new DiskId(new UUID(0, disk)), "node", "node", "az-" + disk % 4, 1))
             .toList();
     var config = NinebarkConfig.DEFAULT;
     var map = ClusterPlan.first(CLUSTER, disks.subList(0, 4), config);
@@ -162,18 +161,17 @@ class ClusterPlanTest {
       String earlier, String later, long gigabytes, boolean fits) throws Exception {
     var disks =
         IntStream.range(0, 6)
-            .mapToObj(
-                disk ->
-                    new DiskLocation(
-                            new DiskId(new UUID(0, disk)), "n" + disk, "n" + disk, "az-" + disk, 1)
-                        .withDrive(
-                            new Drive(
-                                "/mnt/d" + disk,
-                                "",
-                                "",
-                                "drive-" + disk,
-                                DeviceClass.HDD,
-                                1_000_000_000_000L)))
+            .mapToObj(disk ->
+                new DiskLocation(
+                        new DiskId(new UUID(0, disk)), "n" + disk, "n" + disk, "az-" + disk, 1)
+                    .withDrive(
+                        new Drive(
+                            "/mnt/d" + disk,
+                            "",
+                            "",
+                            "drive-" + disk,
+                            DeviceClass.HDD,
+                            1_000_000_000_000L)))
             .toList();
     var setting = "classes: {STANDARD: {scheme: %s, survives-azs-count: 0}}";
     var first = ConfigFile.read(write(setting.formatted(quoted(earlier))));
@@ -242,10 +240,9 @@ class ClusterPlanTest {
     var fast = map.groups(ClusterPlan.classes(map, config).kind("FAST"));
     assertThat(fast).hasSizeGreaterThanOrEqualTo(12);
     assertThat(fast)
-        .allSatisfy(
-            group ->
-                assertThat(group.disks())
-                    .allMatch(disk -> map.location(disk).orElseThrow().deviceClass().isPresent()));
+        .allSatisfy(group ->
+            assertThat(group.disks())
+                .allMatch(disk -> map.location(disk).orElseThrow().deviceClass().isPresent()));
     assertThat(map.groups(ClusterPlan.classes(map, config).kind("STANDARD")))
         .hasSameElementsAs(
             map.groups().stream().filter(group -> group.scheme().equals(Scheme.rs(6, 2))).toList());

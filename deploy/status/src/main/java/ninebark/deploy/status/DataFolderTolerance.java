@@ -50,11 +50,10 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
   /** Returns the working disks without verified shares. Other disks have findings of their own. */
   List<DiskLocation> disksWithoutShares() {
     return soundDisks()
-        .filter(
-            disk ->
-                report(machine(disk))
-                    .filter(report -> !report.covers(incarnation(disk), keys().versionCount()))
-                    .isPresent())
+        .filter(disk ->
+            report(machine(disk))
+                .filter(report -> !report.covers(incarnation(disk), keys().versionCount()))
+                .isPresent())
         .toList();
   }
 
@@ -62,15 +61,13 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
   List<Finding> gaps() {
     var found = new ArrayList<Finding>();
     new TreeMap<>(keys().shares())
-        .forEach(
-            (machine, report) ->
-                report
-                    .fault()
-                    .ifPresent(
-                        fault ->
-                            found.add(
-                                FindingText.SECRET_FILE_DAMAGED.with(
-                                    snapshot.hasLocalDisks() ? "this server" : machine, fault))));
+        .forEach((machine, report) ->
+            report
+                .fault()
+                .ifPresent(fault ->
+                    found.add(
+                        FindingText.SECRET_FILE_DAMAGED.with(
+                            snapshot.hasLocalDisks() ? "this server" : machine, fault))));
     var lacking = disksWithoutShares();
     if (!lacking.isEmpty()) {
       found.add(
@@ -152,23 +149,21 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
     int ofShards =
         snapshot.classes().stream()
             .filter(one -> one.refusal().isEmpty())
-            .mapToInt(
-                one ->
-                    one.kinds().stream()
-                        .map(kinds::get)
-                        .mapToInt(GroupTolerance::remainingDrives)
-                        .min()
-                        .orElseThrow())
+            .mapToInt(one ->
+                one.kinds().stream()
+                    .map(kinds::get)
+                    .mapToInt(GroupTolerance::remainingDrives)
+                    .min()
+                    .orElseThrow())
             .max()
             .orElse(0);
     return limit()
         .filter(limit -> ofShards > limit.driveCount)
-        .map(
-            limit ->
-                limit.driveCount == 0 && snapshot.hasLocalDisks()
-                    ? FindingText.DATA_FOLDER_NEEDED.with(limit.loss)
-                    : FindingText.DATA_FOLDER_LIMITS.with(
-                        Amounts.count(limit.driveCount + 1, "drive"), limit.loss, limit.remedy));
+        .map(limit ->
+            limit.driveCount == 0 && snapshot.hasLocalDisks()
+                ? FindingText.DATA_FOLDER_NEEDED.with(limit.loss)
+                : FindingText.DATA_FOLDER_LIMITS.with(
+                    Amounts.count(limit.driveCount + 1, "drive"), limit.loss, limit.remedy));
   }
 
   /**
@@ -192,12 +187,11 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
   private Optional<Limit> limit() {
     var index =
         indexLimit()
-            .map(
-                count ->
-                    new Limit(
-                        count,
-                        "the newest changes of the index",
-                        "no action is needed; to let more disks fail, keep the data folder on a drive of its own"));
+            .map(count ->
+                new Limit(
+                    count,
+                    "the newest changes of the index",
+                    "no action is needed; to let more disks fail, keep the data folder on a drive of its own"));
     var key =
         keyLimit(neededShares().stream().flatMap(this::holders))
             .map(count -> new Limit(count, "the root key", "ninebark keys root backup FILE"));
@@ -219,12 +213,11 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
       case Replicas.Reported reported ->
           reported
               .groups(snapshot.trouble().partitions())
-              .filter(
-                  group ->
-                      group.all().stream()
-                              .filter(one -> one.isOnline() && failsWithDrive(one.name()))
-                              .count()
-                          > spareReplicas(group))
+              .filter(group ->
+                  group.all().stream()
+                          .filter(one -> one.isOnline() && failsWithDrive(one.name()))
+                          .count()
+                      > spareReplicas(group))
               .map(DataFolderTolerance::spareReplicas)
               .min(Comparator.naturalOrder());
       case Replicas.Unavailable _ ->

@@ -30,9 +30,8 @@ final class DiskRestorations {
             && disks.values().stream().noneMatch(StatusSnapshot.Disk::isNew);
     if (!isComplete) {
       double positionBytes = bytesPerPosition(map, disks);
-      disks.forEach(
-          (id, disk) ->
-              restoration(id, disk, map, positionBytes, nanos).ifPresent(it -> all.put(id, it)));
+      disks.forEach((id, disk) ->
+          restoration(id, disk, map, positionBytes, nanos).ifPresent(it -> all.put(id, it)));
     }
     started.keySet().retainAll(all.keySet());
     return all;

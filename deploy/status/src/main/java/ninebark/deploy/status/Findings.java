@@ -140,27 +140,25 @@ final class Findings {
         }
       }
     }
-    bySerial.forEach(
-        (serial, sharing) -> {
-          var machines = sharing.stream().map(DiskLocation::node).distinct().sorted().toList();
-          if (machines.size() > 1 && sharing.size() == disks.size()) {
-            report(FindingText.CLUSTER_ON_ONE_DRIVE, serial);
-          } else if (machines.size() > 1) {
-            report(FindingText.DRIVE_OF_SEVERAL_MACHINES, String.join(", ", machines), serial);
-          }
-        });
+    bySerial.forEach((serial, sharing) -> {
+      var machines = sharing.stream().map(DiskLocation::node).distinct().sorted().toList();
+      if (machines.size() > 1 && sharing.size() == disks.size()) {
+        report(FindingText.CLUSTER_ON_ONE_DRIVE, serial);
+      } else if (machines.size() > 1) {
+        report(FindingText.DRIVE_OF_SEVERAL_MACHINES, String.join(", ", machines), serial);
+      }
+    });
   }
 
   private void unusableSpace() {
     snapshot.classes().stream()
         .filter(one -> one.name().equals(StorageClasses.STANDARD))
         .findFirst()
-        .flatMap(
-            one ->
-                UnusableSpace.find(
-                    snapshot.map(),
-                    one.longTermKind(),
-                    disk -> snapshot.disk(disk).status().capacityBytes()))
+        .flatMap(one ->
+            UnusableSpace.find(
+                snapshot.map(),
+                one.longTermKind(),
+                disk -> snapshot.disk(disk).status().capacityBytes()))
         .ifPresent(found::add);
   }
 
@@ -184,11 +182,10 @@ final class Findings {
     recovery
         .hold()
         .filter(_ -> recovery.lostWrites().isEmpty())
-        .ifPresent(
-            scope ->
-                report(
-                    FindingText.RESTORE_HOLD,
-                    scope == RestoreHold.Scope.BUCKETS ? "each restored bucket" : "the store"));
+        .ifPresent(scope ->
+            report(
+                FindingText.RESTORE_HOLD,
+                scope == RestoreHold.Scope.BUCKETS ? "each restored bucket" : "the store"));
     if (recovery.isBackupMissing() && snapshot.trouble().backup().isEmpty()) {
       report(FindingText.BACKUP_MISSING);
     }
@@ -436,12 +433,11 @@ final class Findings {
     trouble.indexShortage().ifPresent(reason -> report(FindingText.INDEX_FULL, reason));
     trouble
         .requests()
-        .ifPresent(
-            failed ->
-                report(
-                    failed.isLasting() ? FindingText.REQUESTS_FAIL : FindingText.REQUESTS_FAILED,
-                    Amounts.count(failed.count(), "request"),
-                    failed.cause()));
+        .ifPresent(failed ->
+            report(
+                failed.isLasting() ? FindingText.REQUESTS_FAIL : FindingText.REQUESTS_FAILED,
+                Amounts.count(failed.count(), "request"),
+                failed.cause()));
     trouble.auditFailure().ifPresent(reason -> report(FindingText.AUDIT_FAILS, reason));
     trouble.uncopiedAudit().forEach(reason -> report(FindingText.AUDIT_COPY_FAILS, reason));
     var unsent =
@@ -495,15 +491,14 @@ final class Findings {
   private void unsent(List<ChangeSender.Failure> failures, FindingText text) {
     failures.stream()
         .findFirst()
-        .ifPresent(
-            first ->
-                report(
-                    text,
-                    first.bucket().isEmpty() ? "users and rights" : "bucket " + first.bucket(),
-                    first.consumer(),
-                    Amounts.span(Duration.between(first.since(), snapshot.at())),
-                    first.reason(),
-                    others(failures.size())));
+        .ifPresent(first ->
+            report(
+                text,
+                first.bucket().isEmpty() ? "users and rights" : "bucket " + first.bucket(),
+                first.consumer(),
+                Amounts.span(Duration.between(first.since(), snapshot.at())),
+                first.reason(),
+                others(failures.size())));
   }
 
   private static String others(int failing) {
@@ -513,13 +508,12 @@ final class Findings {
   private void clocks(Timekeeper.State state) {
     state
         .wrongClocks()
-        .forEach(
-            (machine, error) ->
-                report(
-                    FindingText.CLOCK_DIFFERS,
-                    machine,
-                    Amounts.span(error.abs()) + (error.isNegative() ? " behind" : " ahead of"),
-                    machine));
+        .forEach((machine, error) ->
+            report(
+                FindingText.CLOCK_DIFFERS,
+                machine,
+                Amounts.span(error.abs()) + (error.isNegative() ? " behind" : " ahead of"),
+                machine));
     var gap = state.time().gap();
     if (state.time().areClocksBehind()) {
       report(FindingText.CLOCKS_BEHIND, Amounts.span(gap.abs()));
@@ -739,10 +733,9 @@ final class Findings {
         !map.balancing()
             && kinds.keySet().stream()
                 .map(map::groups)
-                .anyMatch(
-                    groups ->
-                        !groups.isEmpty()
-                            && FaultTolerance.of(groups, map.domains()).spareShards() < 0);
+                .anyMatch(groups ->
+                    !groups.isEmpty()
+                        && FaultTolerance.of(groups, map.domains()).spareShards() < 0);
     return staysUneven
         ? "stop nothing in that AZ; add disks to the smallest AZ, or run 'ninebark disk rebalance start'"
         : "wait, and stop nothing in that AZ: the data is repaired and rebalanced automatically";
@@ -792,11 +785,10 @@ final class Findings {
         .offer()
         // Re-encoding would wait for an AZ that is offline.
         .filter(_ -> !nodes.isAzDown())
-        .ifPresent(
-            offer ->
-                report(
-                    offer.isNeeded() ? FindingText.CODES_NEEDED : FindingText.OTHER_CODES,
-                    offer.reason()));
+        .ifPresent(offer ->
+            report(
+                offer.isNeeded() ? FindingText.CODES_NEEDED : FindingText.OTHER_CODES,
+                offer.reason()));
     for (var one : snapshot.trouble().durability().belowGoal()) {
       report(FindingText.BELOW_GOAL, one.classes(), one.nines(), one.goal(), one.advice());
     }
@@ -837,14 +829,13 @@ final class Findings {
     failing.values().removeIf(failure -> failure.seconds() < WORKER_FAILING.toSeconds());
     failing.entrySet().stream()
         .max(Comparator.comparingLong(worker -> worker.getValue().seconds()))
-        .ifPresent(
-            worker ->
-                report(
-                    FindingText.WORKER_FAILS,
-                    worker.getKey(),
-                    Amounts.span(Duration.ofSeconds(worker.getValue().seconds())),
-                    worker.getValue().reason(),
-                    others(failing.size())));
+        .ifPresent(worker ->
+            report(
+                FindingText.WORKER_FAILS,
+                worker.getKey(),
+                Amounts.span(Duration.ofSeconds(worker.getValue().seconds())),
+                worker.getValue().reason(),
+                others(failing.size())));
   }
 
   /** Reports each worker whose due work has waited for too long. */
@@ -852,12 +843,11 @@ final class Findings {
     snapshot
         .trouble()
         .workers()
-        .forEach(
-            (name, status) -> {
-              if (status.backlog().isLate()) {
-                report(FindingText.ofLateWorker(name), name, Amounts.span(status.backlog().age()));
-              }
-            });
+        .forEach((name, status) -> {
+          if (status.backlog().isLate()) {
+            report(FindingText.ofLateWorker(name), name, Amounts.span(status.backlog().age()));
+          }
+        });
   }
 
   private void lateWork() {
@@ -893,11 +883,10 @@ final class Findings {
     // The disks of a replaced machine may have the same folders as those of its successor.
     boolean isShared =
         snapshot.map().disks().stream()
-            .anyMatch(
-                other ->
-                    !other.disk().equals(place.disk())
-                        && other.drive().folder().equals(place.drive().folder())
-                        && other.node().equals(place.node()));
+            .anyMatch(other ->
+                !other.disk().equals(place.disk())
+                    && other.drive().folder().equals(place.drive().folder())
+                    && other.node().equals(place.node()));
     return isShared ? place.disk().toString().substring(0, 8) : name;
   }
 

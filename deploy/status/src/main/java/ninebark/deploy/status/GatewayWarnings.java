@@ -131,18 +131,17 @@ public final class GatewayWarnings implements Worker.Owner, AutoCloseable {
    */
   private List<Finding> ofOthers(Map<String, String> stored, Set<String> own) {
     var found = new ArrayList<Finding>();
-    stored.forEach(
-        (name, text) -> {
-          var kinds = new ArrayList<>(List.of(text.split(" ", -1)));
-          kinds.removeAll(own);
-          if (!kinds.isEmpty() && !name.equals(self) && gateways.get().contains(name)) {
-            var kind =
-                KINDS_OF_TENANTS.containsAll(kinds)
-                    ? FindingText.GATEWAY_WARNS_OF_CLIENTS
-                    : FindingText.GATEWAY_WARNS;
-            found.add(kind.with(name, name));
-          }
-        });
+    stored.forEach((name, text) -> {
+      var kinds = new ArrayList<>(List.of(text.split(" ", -1)));
+      kinds.removeAll(own);
+      if (!kinds.isEmpty() && !name.equals(self) && gateways.get().contains(name)) {
+        var kind =
+            KINDS_OF_TENANTS.containsAll(kinds)
+                ? FindingText.GATEWAY_WARNS_OF_CLIENTS
+                : FindingText.GATEWAY_WARNS;
+        found.add(kind.with(name, name));
+      }
+    });
     return List.copyOf(found);
   }
 

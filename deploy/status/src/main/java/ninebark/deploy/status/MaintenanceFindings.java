@@ -130,10 +130,8 @@ public final class MaintenanceFindings {
     return switch (kind(finding)) {
       case AZ_OFFLINE ->
           marked.containsAll(
-              roster.names(
-                  one ->
-                      one.az().equals(finding.subject())
-                          && one.roles().contains(ProcessRole.STORAGE)));
+              roster.names(one ->
+                  one.az().equals(finding.subject()) && one.roles().contains(ProcessRole.STORAGE)));
       case LINK_DOWN ->
           snapshot.links().broken().stream()
               .allMatch(ends -> ends.stream().anyMatch(marked::contains));

@@ -53,10 +53,8 @@ public record MemberStatus(
       new TreeMap<>(otherLists)
           .forEach((name, how) -> found.add(FindingText.OTHER_LIST.with(name, how, name)));
       new TreeMap<>(waitingDiskCounts)
-          .forEach(
-              (name, count) ->
-                  found.add(
-                      FindingText.DISKS_WAIT.with(name, Amounts.count(count, "new disk"), name)));
+          .forEach((name, count) ->
+              found.add(FindingText.DISKS_WAIT.with(name, Amounts.count(count, "new disk"), name)));
       return found;
     }
   }

@@ -40,23 +40,20 @@ record NodeFindings(StatusSnapshot snapshot) {
   List<Finding> outages() {
     var found = new ArrayList<Finding>();
     by(DiskLocation::az, snapshot.map().disks())
-        .forEach(
-            (az, disks) -> {
-              var down = by(DiskLocation::node, disks.stream().filter(this::isDown).toList());
-              boolean hasRunningNode = down.keySet().removeIf(snapshot.links()::explainsSilenceOf);
-              boolean isWholeAz = !hasRunningNode && disks.stream().allMatch(this::isDown);
-              if (down.keySet().stream().anyMatch(this::isRemoved)) {
-                down.forEach((node, ofNode) -> found.add(node(node, ofNode)));
-              } else if (isWholeAz
-                  && hasFailed(disks)
-                  && FailedDisks.isNeeded(snapshot.map(), az)) {
-                found.add(lostAz(az, disks));
-              } else if (isWholeAz && down.size() > 1 && !hasFailed(disks)) {
-                found.add(offlineAz(az, down));
-              } else {
-                down.forEach((node, ofNode) -> found.add(node(node, ofNode)));
-              }
-            });
+        .forEach((az, disks) -> {
+          var down = by(DiskLocation::node, disks.stream().filter(this::isDown).toList());
+          boolean hasRunningNode = down.keySet().removeIf(snapshot.links()::explainsSilenceOf);
+          boolean isWholeAz = !hasRunningNode && disks.stream().allMatch(this::isDown);
+          if (down.keySet().stream().anyMatch(this::isRemoved)) {
+            down.forEach((node, ofNode) -> found.add(node(node, ofNode)));
+          } else if (isWholeAz && hasFailed(disks) && FailedDisks.isNeeded(snapshot.map(), az)) {
+            found.add(lostAz(az, disks));
+          } else if (isWholeAz && down.size() > 1 && !hasFailed(disks)) {
+            found.add(offlineAz(az, down));
+          } else {
+            down.forEach((node, ofNode) -> found.add(node(node, ofNode)));
+          }
+        });
     var unused = new TreeSet<>(snapshot.nodesOffline().keySet());
     snapshot.map().disks().forEach(place -> unused.remove(place.node()));
     for (var node : unused) {

@@ -46,12 +46,11 @@ sealed interface Replicas {
       // One that was removed from the index counts as offline.
       return new Reported(
           voters.stream()
-              .map(
-                  id ->
-                      all.stream()
-                          .filter(one -> one.name().equals(id))
-                          .findFirst()
-                          .orElse(Replica.offline(id, "?")))
+              .map(id ->
+                  all.stream()
+                      .filter(one -> one.name().equals(id))
+                      .findFirst()
+                      .orElse(Replica.offline(id, "?")))
               .toList());
     }
 
@@ -110,9 +109,8 @@ sealed interface Replicas {
     boolean keepMajorityWithout(String az, List<List<String>> brokenLinks) {
       return keepMajorityWithout(az)
           && brokenLinks.stream()
-              .allMatch(
-                  ends ->
-                      ends.stream().anyMatch(end -> without(List.of(end)).keepMajorityWithout(az)));
+              .allMatch(ends ->
+                  ends.stream().anyMatch(end -> without(List.of(end)).keepMajorityWithout(az)));
     }
 
     private boolean keepMajorityWithout(String az) {

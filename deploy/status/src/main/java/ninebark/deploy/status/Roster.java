@@ -67,11 +67,8 @@ public record Roster(List<Entry> all) {
   public String arguments(Set<String> machines) {
     return wholeAz(machines)
         .map(az -> "--az " + az)
-        .orElseGet(
-            () ->
-                machines.size() > SHOWN_NAMES
-                    ? "NAME..."
-                    : String.join(" ", new TreeSet<>(machines)));
+        .orElseGet(() ->
+            machines.size() > SHOWN_NAMES ? "NAME..." : String.join(" ", new TreeSet<>(machines)));
   }
 
   /** Returns the first few names, and the number of the others. */

@@ -61,12 +61,11 @@ public record ServerReport(
         standard.scheme().n(),
         standard.scheme().m(),
         nodes.entrySet().stream()
-            .map(
-                node ->
-                    new Node(
-                        node.getKey(),
-                        !snapshot.nodesOffline().containsKey(node.getKey()),
-                        node.getValue()))
+            .map(node ->
+                new Node(
+                    node.getKey(),
+                    !snapshot.nodesOffline().containsKey(node.getKey()),
+                    node.getValue()))
             .toList());
   }
 }

@@ -145,11 +145,10 @@ public final class SharedSettings implements Worker.Owner, AutoCloseable {
                     Collectors.toList()));
     return Optional.of(byValue)
         .filter(all -> all.size() > 1)
-        .map(
-            all ->
-                all.entrySet().stream()
-                    .map(one -> shown(one.getKey()) + " on " + Roster.list(one.getValue()))
-                    .collect(Collectors.joining(", but ", key + " is ", "")));
+        .map(all ->
+            all.entrySet().stream()
+                .map(one -> shown(one.getKey()) + " on " + Roster.list(one.getValue()))
+                .collect(Collectors.joining(", but ", key + " is ", "")));
   }
 
   private static String shown(String value) {

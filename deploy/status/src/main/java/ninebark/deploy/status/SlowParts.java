@@ -36,24 +36,20 @@ public record SlowParts(Set<DiskId> disks, Map<String, String> replicas) {
     var byNode =
         snapshot.map().disks().stream()
             .collect(Collectors.groupingBy(DiskLocation::node, TreeMap::new, Collectors.toList()));
-    byNode.forEach(
-        (node, all) -> {
-          // A disk that takes no writes has a finding of its own.
-          var slow =
-              all.stream()
-                  .filter(
-                      place -> disks.contains(place.disk()) && snapshot.isWritable(place.disk()))
-                  .toList();
-          if (slow.size() > 1 && slow.size() > all.size() / 2 && !snapshot.hasLocalDisks()) {
-            found.add(FindingText.MACHINE_SLOW.with(node));
-          } else {
-            slow.forEach(
-                place ->
-                    found.add(
-                        FindingText.DISK_AVOIDED.with(
-                            DiskSubject.of(place, snapshot.hasLocalDisks()))));
-          }
-        });
+    byNode.forEach((node, all) -> {
+      // A disk that takes no writes has a finding of its own.
+      var slow =
+          all.stream()
+              .filter(place -> disks.contains(place.disk()) && snapshot.isWritable(place.disk()))
+              .toList();
+      if (slow.size() > 1 && slow.size() > all.size() / 2 && !snapshot.hasLocalDisks()) {
+        found.add(FindingText.MACHINE_SLOW.with(node));
+      } else {
+        slow.forEach(place ->
+            found.add(
+                FindingText.DISK_AVOIDED.with(DiskSubject.of(place, snapshot.hasLocalDisks()))));
+      }
+    });
     return found;
   }
 }

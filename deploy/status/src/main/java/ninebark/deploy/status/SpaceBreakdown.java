@@ -273,11 +273,10 @@ final class SpaceBreakdown {
 
   private boolean hasCompression() {
     return contents.totals.classes().stream()
-        .anyMatch(
-            total ->
-                total.stripedBytes() > 0
-                    && contents.compressedClasses.contains(classOf(total))
-                    && !isRemote(total));
+        .anyMatch(total ->
+            total.stripedBytes() > 0
+                && contents.compressedClasses.contains(classOf(total))
+                && !isRemote(total));
   }
 
   private List<String> notes() {
@@ -300,15 +299,13 @@ final class SpaceBreakdown {
     }
     var withoutHoles =
         map.disks().stream()
-            .filter(
-                place ->
-                    Optional.ofNullable(disks.get(place.disk().toString()))
-                        .filter(MachineSpace.Disk::lacksHoles)
-                        .isPresent())
-            .map(
-                place ->
-                    place.drive().mountPoint()
-                        + (map.domains().isSingleServer() ? "" : " of " + place.node()))
+            .filter(place ->
+                Optional.ofNullable(disks.get(place.disk().toString()))
+                    .filter(MachineSpace.Disk::lacksHoles)
+                    .isPresent())
+            .map(place ->
+                place.drive().mountPoint()
+                    + (map.domains().isSingleServer() ? "" : " of " + place.node()))
             .distinct()
             .toList();
     if (!withoutHoles.isEmpty()) {

@@ -65,12 +65,11 @@ public final class SpaceMeter {
       }
     }
     previous.keySet().retainAll(byFileSystem.keySet());
-    byFileSystem.forEach(
-        (name, same) -> {
-          if (previous.containsKey(name) || !mayBeAsleep.getAsBoolean()) {
-            previous.put(name, measureOne(name, same));
-          }
-        });
+    byFileSystem.forEach((name, same) -> {
+      if (previous.containsKey(name) || !mayBeAsleep.getAsBoolean()) {
+        previous.put(name, measureOne(name, same));
+      }
+    });
     return new MachineSpace(List.copyOf(previous.values()));
   }
 

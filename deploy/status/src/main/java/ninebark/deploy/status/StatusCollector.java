@@ -348,14 +348,13 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
           reports.stream().mapToLong(IndexVoters.Voter::committedIndex).max().orElse(0);
       return new Replicas.Reported(
           reports.stream()
-              .map(
-                  one ->
-                      new Replicas.Replica(
-                          one.id(),
-                          az(one.id()),
-                          one.isLeader(),
-                          one.sinceLastResponse(),
-                          Math.max(0, newestEntry - Math.max(0, one.committedIndex()))))
+              .map(one ->
+                  new Replicas.Replica(
+                      one.id(),
+                      az(one.id()),
+                      one.isLeader(),
+                      one.sinceLastResponse(),
+                      Math.max(0, newestEntry - Math.max(0, one.committedIndex()))))
               .toList());
     } catch (IOException unavailable) {
       return new Replicas.Unavailable(Failures.describe(unavailable));
@@ -507,16 +506,13 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
     var all = new HashMap<String, String>();
     newest
         .map(StatusEvaluation::snapshot)
-        .ifPresent(
-            last ->
-                sources
-                    .map()
-                    .get()
-                    .disks()
-                    .forEach(
-                        place ->
-                            all.put(
-                                place.name(last.hasLocalDisks()), place.incarnation().toString())));
+        .ifPresent(last ->
+            sources
+                .map()
+                .get()
+                .disks()
+                .forEach(place ->
+                    all.put(place.name(last.hasLocalDisks()), place.incarnation().toString())));
     return all;
   }
 
@@ -543,10 +539,8 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
     var azFailures =
         now.azs().stream()
             .filter(az -> !az.hasNoEffect())
-            .map(
-                az ->
-                    "without %s, reads %s, and writes %s"
-                        .formatted(az.az(), az.reads(), az.writes()));
+            .map(az ->
+                "without %s, reads %s, and writes %s".formatted(az.az(), az.reads(), az.writes()));
     var gaps = now.snapshot().dataFolders().gaps().stream().map(Finding::what);
     var reasons = Stream.concat(azFailures, gaps).toList();
     // Two machines without a link need the third for their majority.

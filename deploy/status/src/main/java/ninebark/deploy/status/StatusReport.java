@@ -119,39 +119,33 @@ public final class StatusReport {
         .verdict()
         .filter(verdict -> verdict.disksMaySleep() && verdict.ageSeconds() > FRESH_SECONDS)
         .map(verdict -> Amounts.span(Duration.ofSeconds(verdict.ageSeconds())))
-        .ifPresent(
-            age ->
-                lines.add(
-                    new Line(
-                        "last tested",
-                        true,
-                        "the drives may sleep, and all have worked within the last "
-                            + age
-                            + "; to test them now: 'ninebark disk probe'")));
+        .ifPresent(age ->
+            lines.add(
+                new Line(
+                    "last tested",
+                    true,
+                    "the drives may sleep, and all have worked within the last "
+                        + age
+                        + "; to test them now: 'ninebark disk probe'")));
     status
         .durability()
-        .ifPresent(
-            figures -> {
-              lines.add(new Line("durability", true, durability(figures, status)));
-              figures.advice().ifPresent(advice -> lines.add(new Line("", false, "-> " + advice)));
-              // Further lines say what had to be assumed.
-              figures
-                  .drives()
-                  .ifPresent(text -> lines.add(new Line("drives", text.contains("\n"), text)));
-            });
+        .ifPresent(figures -> {
+          lines.add(new Line("durability", true, durability(figures, status)));
+          figures.advice().ifPresent(advice -> lines.add(new Line("", false, "-> " + advice)));
+          // Further lines say what had to be assumed.
+          figures
+              .drives()
+              .ifPresent(text -> lines.add(new Line("drives", text.contains("\n"), text)));
+        });
     lines.add(new Line("usable space", true, summary.usableSpace()));
     status.classes().stream()
         .filter(one -> one.refusal().isEmpty() && !one.names().contains(StorageClasses.STANDARD))
-        .forEach(
-            one ->
-                lines.add(
-                    new Line(
-                        "",
-                        true,
-                        "or "
-                            + Amounts.bytes(one.usableBytes())
-                            + " in "
-                            + one.names().getFirst())));
+        .forEach(one ->
+            lines.add(
+                new Line(
+                    "",
+                    true,
+                    "or " + Amounts.bytes(one.usableBytes()) + " in " + one.names().getFirst())));
     status
         .outlook()
         .ifPresent(it -> lines.add(new Line("full", true, it.when() + ", " + it.basis())));
@@ -197,11 +191,10 @@ public final class StatusReport {
         table.row(
             names,
             one.scheme(),
-            now.map(
-                    it ->
-                        it.usual() == 0
-                            ? "damaged shards"
-                            : "any %d of %d".formatted(it.usual(), one.disks()))
+            now.map(it ->
+                    it.usual() == 0
+                        ? "damaged shards"
+                        : "any %d of %d".formatted(it.usual(), one.disks()))
                 .orElse("-"),
             now.map(it -> mayFail(it, "")).orElse("-"),
             uploads);
@@ -272,16 +265,13 @@ public final class StatusReport {
     var table = new Table("az", "nodes online", "disks online");
     nodes.stream()
         .collect(Collectors.groupingBy(StatusView.Node::az, TreeMap::new, Collectors.toList()))
-        .forEach(
-            (az, some) ->
-                table.row(
-                    az,
-                    some.stream().filter(node -> node.error().isEmpty()).count()
-                        + " of "
-                        + some.size(),
-                    some.stream().mapToInt(StatusView.Node::onlineDisks).sum()
-                        + " of "
-                        + some.stream().mapToInt(StatusView.Node::disks).sum()));
+        .forEach((az, some) ->
+            table.row(
+                az,
+                some.stream().filter(node -> node.error().isEmpty()).count() + " of " + some.size(),
+                some.stream().mapToInt(StatusView.Node::onlineDisks).sum()
+                    + " of "
+                    + some.stream().mapToInt(StatusView.Node::disks).sum()));
     return table.text();
   }
 
@@ -395,16 +385,14 @@ public final class StatusReport {
 
   private static String workers(Map<String, Worker.Status> workers) {
     var failing = new ArrayList<String>();
-    workers.forEach(
-        (name, status) ->
-            status.failure().ifPresent(it -> failing.add(name + " (" + it.reason() + ")")));
+    workers.forEach((name, status) ->
+        status.failure().ifPresent(it -> failing.add(name + " (" + it.reason() + ")")));
     var waiting = new ArrayList<String>();
-    workers.forEach(
-        (name, status) -> {
-          if (status.backlog().age().toMinutes() > 0) {
-            waiting.add(name + " for " + Amounts.span(status.backlog().age()));
-          }
-        });
+    workers.forEach((name, status) -> {
+      if (status.backlog().age().toMinutes() > 0) {
+        waiting.add(name + " for " + Amounts.span(status.backlog().age()));
+      }
+    });
     return workers.size()
         + " running; "
         + (failing.isEmpty() ? "none is failing" : "retrying: " + String.join(", ", failing))
@@ -421,10 +409,9 @@ public final class StatusReport {
                 "scrubbing",
                 work.isBackgroundLeader(),
                 work.oldestUnverified()
-                    .map(
-                        at ->
-                            "all data was written or verified in the last "
-                                + Amounts.span(at, status.at()))
+                    .map(at ->
+                        "all data was written or verified in the last "
+                            + Amounts.span(at, status.at()))
                     .orElse("nothing to verify")),
             new Line(
                 "repair",

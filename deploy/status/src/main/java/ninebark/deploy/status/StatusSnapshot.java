@@ -246,10 +246,9 @@ record StatusSnapshot(
         && work.missing.equals(other.work.missing)
         && map.disks().stream()
             .map(DiskLocation::disk)
-            .allMatch(
-                id ->
-                    disk(id).status().state() == other.disk(id).status().state()
-                        && disk(id).incarnation().equals(other.disk(id).incarnation()));
+            .allMatch(id ->
+                disk(id).status().state() == other.disk(id).status().state()
+                    && disk(id).incarnation().equals(other.disk(id).incarnation()));
   }
 
   /** Returns the codes that no storage class uses any more, but that may still hold objects. */
@@ -296,10 +295,9 @@ record StatusSnapshot(
                 .filter(other -> hasLocalDisks || other.node().equals(place.node()))
                 .filter(other -> isReadable(other.disk()))
                 .map(DiskLocation::drive)
-                .anyMatch(
-                    other ->
-                        other.device().equals(known.device())
-                            && !other.mountPoint().equals(known.mountPoint()));
+                .anyMatch(other ->
+                    other.device().equals(known.device())
+                        && !other.mountPoint().equals(known.mountPoint()));
     return isDeviceReused ? known.withoutDevice() : known;
   }
 

@@ -45,10 +45,8 @@ public record StatusSummary(StatusView status) {
         .usableBytesWhenHealthy()
         .map(Amounts::bytes)
         .filter(healthy -> !healthy.equals(now))
-        .map(
-            healthy ->
-                "about %s for more objects, but %s until all disks work again"
-                    .formatted(healthy, now))
+        .map(healthy ->
+            "about %s for more objects, but %s until all disks work again".formatted(healthy, now))
         .orElse("about " + now + " for more objects");
   }
 }

@@ -312,10 +312,8 @@ public record StatusView(
 
   private static long capacity(StatusSnapshot snapshot) {
     return snapshot.map().domains().drives().stream()
-        .mapToLong(
-            drive ->
-                drive.sumOverFileSystems(
-                    place -> snapshot.disk(place.disk()).status().capacityBytes()))
+        .mapToLong(drive ->
+            drive.sumOverFileSystems(place -> snapshot.disk(place.disk()).status().capacityBytes()))
         .sum();
   }
 
@@ -328,25 +326,24 @@ public record StatusView(
                     LinkedHashMap::new,
                     Collectors.toList()));
     return alike.values().stream()
-        .map(
-            classes -> {
-              var one = classes.getFirst();
-              return new Classes(
-                  classes.stream().map(ConfiguredClass::name).toList(),
-                  one.kinds().stream()
-                      .map(StripeKind::toString)
-                      .distinct()
-                      .collect(Collectors.joining(", then ")),
-                  one.refusal(),
-                  one.refusal().isPresent() ? Optional.empty() : Optional.of(tolerance(one, now)),
-                  now.snapshot().map().groups(one.kind()).stream()
-                      .flatMap(group -> group.disks().stream())
-                      .map(disk -> now.snapshot().map().domains().drive(disk).name())
-                      .distinct()
-                      .count(),
-                  UsableSpace.of(now.snapshot(), one.longTermKind()),
-                  UsableSpace.whenHealthy(now.snapshot(), one.longTermKind()));
-            })
+        .map(classes -> {
+          var one = classes.getFirst();
+          return new Classes(
+              classes.stream().map(ConfiguredClass::name).toList(),
+              one.kinds().stream()
+                  .map(StripeKind::toString)
+                  .distinct()
+                  .collect(Collectors.joining(", then ")),
+              one.refusal(),
+              one.refusal().isPresent() ? Optional.empty() : Optional.of(tolerance(one, now)),
+              now.snapshot().map().groups(one.kind()).stream()
+                  .flatMap(group -> group.disks().stream())
+                  .map(disk -> now.snapshot().map().domains().drive(disk).name())
+                  .distinct()
+                  .count(),
+              UsableSpace.of(now.snapshot(), one.longTermKind()),
+              UsableSpace.whenHealthy(now.snapshot(), one.longTermKind()));
+        })
         .toList();
   }
 
@@ -393,27 +390,25 @@ public record StatusView(
           new Index(
               Optional.empty(),
               all.stream()
-                  .map(
-                      one ->
-                          new Replica(
-                              one.name(),
-                              one.az(),
-                              one.isLeader(),
-                              one.isOnline(),
-                              one.silence().toMillis(),
-                              one.lagEntries()))
+                  .map(one ->
+                      new Replica(
+                          one.name(),
+                          one.az(),
+                          one.isLeader(),
+                          one.isOnline(),
+                          one.silence().toMillis(),
+                          one.lagEntries()))
                   .toList(),
               snapshot.trouble().partitions().stream()
-                  .map(
-                      one ->
-                          new Partition(
-                              one.number(),
-                              one.use().keys(),
-                              one.use().bytes(),
-                              one.use().requestsPerMinute() / 60,
-                              one.use().voters().leader(),
-                              one.replicas(),
-                              one.problem()))
+                  .map(one ->
+                      new Partition(
+                          one.number(),
+                          one.use().keys(),
+                          one.use().bytes(),
+                          one.use().requestsPerMinute() / 60,
+                          one.use().voters().leader(),
+                          one.replicas(),
+                          one.problem()))
                   .toList());
     };
   }
@@ -424,19 +419,18 @@ public record StatusView(
       nodes.computeIfAbsent(place.node(), _ -> new ArrayList<>()).add(place);
     }
     return nodes.entrySet().stream()
-        .map(
-            node ->
-                new Node(
-                    node.getKey(),
-                    node.getValue().getFirst().az(),
-                    Optional.ofNullable(snapshot.nodesOffline().get(node.getKey())),
-                    node.getValue().size(),
-                    (int)
-                        node.getValue().stream()
-                            .filter(place -> snapshot.isReadable(place.disk()))
-                            .count(),
-                    snapshot.roster().find(node.getKey()).flatMap(Roster.Entry::rack),
-                    snapshot.roster().find(node.getKey()).flatMap(Roster.Entry::maintenanceEnd)))
+        .map(node ->
+            new Node(
+                node.getKey(),
+                node.getValue().getFirst().az(),
+                Optional.ofNullable(snapshot.nodesOffline().get(node.getKey())),
+                node.getValue().size(),
+                (int)
+                    node.getValue().stream()
+                        .filter(place -> snapshot.isReadable(place.disk()))
+                        .count(),
+                snapshot.roster().find(node.getKey()).flatMap(Roster.Entry::rack),
+                snapshot.roster().find(node.getKey()).flatMap(Roster.Entry::maintenanceEnd)))
         .toList();
   }
 
@@ -471,13 +465,12 @@ public record StatusView(
         work.abandonedUploads(),
         work.erasesEarly(),
         work.dailyReencoding()
-            .map(
-                run ->
-                    new DailyReencoding(
-                        run.stage() == Reencoding.Stage.RUNNING,
-                        run.started(),
-                        run.counts().rewrittenBytes(),
-                        run.counts().failed())),
+            .map(run ->
+                new DailyReencoding(
+                    run.stage() == Reencoding.Stage.RUNNING,
+                    run.started(),
+                    run.counts().rewrittenBytes(),
+                    run.counts().failed())),
         snapshot.disks().values().stream()
             .mapToLong(disk -> disk.status().reclaimableBytes())
             .sum(),

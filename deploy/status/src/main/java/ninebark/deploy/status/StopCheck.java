@@ -104,22 +104,19 @@ public final class StopCheck {
     }
     snapshot.links().broken().stream()
         .filter(ends -> Collections.disjoint(ends, absent))
-        .forEach(
-            ends ->
-                obstacles.add(
-                    "the link between %s and %s does not work"
-                        .formatted(ends.getFirst(), ends.getLast())));
+        .forEach(ends ->
+            obstacles.add(
+                "the link between %s and %s does not work"
+                    .formatted(ends.getFirst(), ends.getLast())));
     snapshot
         .trouble()
         .keys()
         .shares()
-        .forEach(
-            (machine, report) -> {
-              if (stopping.contains(machine) && report.fault().isPresent()) {
-                obstacles.add(
-                    "%s cannot save its keys, so it may not start again".formatted(machine));
-              }
-            });
+        .forEach((machine, report) -> {
+          if (stopping.contains(machine) && report.fault().isPresent()) {
+            obstacles.add("%s cannot save its keys, so it may not start again".formatted(machine));
+          }
+        });
     return new Verdict(
         obstacles.isEmpty(),
         stopping.stream().sorted().toList(),
@@ -133,10 +130,9 @@ public final class StopCheck {
   private int spareShards(StripeKind kind, Predicate<DiskId> isAbsent) {
     var isMissing = isAbsent.or(disk -> !snapshot.disk(disk).isIntact());
     return snapshot.map().groups(kind).stream()
-        .mapToInt(
-            group ->
-                ShardVerification.guaranteedRedundancy(
-                    GroupTolerance.withQueuedRepairs(group, snapshot), isMissing))
+        .mapToInt(group ->
+            ShardVerification.guaranteedRedundancy(
+                GroupTolerance.withQueuedRepairs(group, snapshot), isMissing))
         .min()
         .orElse(kind.scheme().m());
   }
@@ -181,9 +177,8 @@ public final class StopCheck {
     return remaining(reported)
         .filter(group -> !group.hasMajority())
         .findFirst()
-        .map(
-            group ->
-                "the index would lose the majority of its replicas on "
-                    + Roster.list(group.all().stream().map(Replicas.Replica::name).toList()));
+        .map(group ->
+            "the index would lose the majority of its replicas on "
+                + Roster.list(group.all().stream().map(Replicas.Replica::name).toList()));
   }
 }

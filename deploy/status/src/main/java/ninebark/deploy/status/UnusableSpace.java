@@ -34,9 +34,8 @@ final class UnusableSpace {
   static Optional<Finding> find(ClusterMap map, StripeKind kind, ToLongFunction<DiskId> diskBytes) {
     var tree =
         map.domains()
-            .only(
-                disk ->
-                    kind.deviceClass().isEmpty() || kind.deviceClass().equals(disk.deviceClass()));
+            .only(disk ->
+                kind.deviceClass().isEmpty() || kind.deviceClass().equals(disk.deviceClass()));
     var capacity = Capacity.of(tree, disk -> diskBytes.applyAsLong(disk.disk()));
     if (!capacity.isUnequal() || !map.draining().isEmpty() || map.groups(kind).isEmpty()) {
       return Optional.empty();

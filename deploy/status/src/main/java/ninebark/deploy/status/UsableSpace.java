@@ -130,11 +130,10 @@ final class UsableSpace {
       var group = GroupChoice.choose(open, this::usage, random);
       long bytes = Math.min(step, room(group));
       spaces(group)
-          .forEach(
-              space -> {
-                space.freeBytes -= bytes;
-                space.liveBytes += bytes;
-              });
+          .forEach(space -> {
+            space.freeBytes -= bytes;
+            space.liveBytes += bytes;
+          });
       filled += bytes;
       if (bytes < step) {
         // The last group takes its place, because a search would make the fill quadratic.
@@ -149,11 +148,10 @@ final class UsableSpace {
 
   private Stream<Space> spaces(PlacementGroup group) {
     return IntStream.range(0, group.disks().size())
-        .mapToObj(
-            shard -> {
-              var own = group.disks().get(shard);
-              return disks.containsKey(own) ? own : group.handoffDisk(shard).orElse(own);
-            })
+        .mapToObj(shard -> {
+          var own = group.disks().get(shard);
+          return disks.containsKey(own) ? own : group.handoffDisk(shard).orElse(own);
+        })
         .filter(disks::containsKey)
         .map(disks::get);
   }

@@ -63,10 +63,9 @@ class FirstAidPageTest {
     var faults = Arrays.stream(DiskFault.values()).map(FirstAidPageTest::finding);
     return Stream.concat(texts, faults)
         .sorted(Comparator.comparing(Finding::level).reversed())
-        .map(
-            one ->
-                "| **%s** %s | %s |\n"
-                    .formatted(FindingText.label(one.level()), one.what(), code(one.remedy())))
+        .map(one ->
+            "| **%s** %s | %s |\n"
+                .formatted(FindingText.label(one.level()), one.what(), code(one.remedy())))
         .collect(Collectors.joining());
   }
 
@@ -85,15 +84,12 @@ class FirstAidPageTest {
         ALERT
             .matcher(rules)
             .results()
-            .map(
-                alert ->
-                    "| `%s` | %s | `%s` |\n"
-                        .formatted(
-                            alert.group(1),
-                            alert
-                                .group(2)
-                                .replaceAll("\\{\\{ \\$(?:labels\\.)?(\\w+)[^}]*}}", "*$1*"),
-                            alert.group(3).replaceAll("\\s+", " ")))
+            .map(alert ->
+                "| `%s` | %s | `%s` |\n"
+                    .formatted(
+                        alert.group(1),
+                        alert.group(2).replaceAll("\\{\\{ \\$(?:labels\\.)?(\\w+)[^}]*}}", "*$1*"),
+                        alert.group(3).replaceAll("\\s+", " ")))
             .toList();
     assertThat(rows)
         .as("each alert names a command")

@@ -13,13 +13,12 @@ class LinkFindingsTest {
   private static Links links(String text) {
     return new Links(
         Stream.of(text.split(" ", -1))
-            .map(
-                it ->
-                    new Links.Link(
-                        it.substring(0, 1),
-                        it.substring(2, 3),
-                        Optional.of(25_340L).filter(_ -> it.contains("+")),
-                        Long.parseLong(it.substring(3))))
+            .map(it ->
+                new Links.Link(
+                    it.substring(0, 1),
+                    it.substring(2, 3),
+                    Optional.of(25_340L).filter(_ -> it.contains("+")),
+                    Long.parseLong(it.substring(3))))
             .toList());
   }
 

@@ -26,14 +26,13 @@ class SpaceBreakdownTest {
 
   private final List<DiskLocation> places =
       IntStream.range(0, 3)
-          .mapToObj(
-              number ->
-                  new DiskLocation(
-                      new DiskId(new UUID(number, number)),
-                      "node-" + number,
-                      "rack",
-                      "az-" + number,
-                      1))
+          .mapToObj(number ->
+              new DiskLocation(
+                  new DiskId(new UUID(number, number)),
+                  "node-" + number,
+                  "rack",
+                  "az-" + number,
+                  1))
           .toList();
   private final ClusterMap map =
       new ClusterMap(
@@ -143,14 +142,9 @@ class SpaceBreakdownTest {
   private SpaceView view() {
     var classes =
         lengths.entrySet().stream()
-            .map(
-                one ->
-                    new Ledger.ClassTotal(
-                        one.getKey(),
-                        AccessTier.FREQUENT_ACCESS,
-                        1,
-                        one.getValue(),
-                        one.getValue()))
+            .map(one ->
+                new Ledger.ClassTotal(
+                    one.getKey(), AccessTier.FREQUENT_ACCESS, 1, one.getValue(), one.getValue()))
             .toList();
     var totals =
         new Ledger.Totals(
@@ -164,23 +158,21 @@ class SpaceBreakdownTest {
     var fileSystems =
         places.stream()
             .limit(measuredCount)
-            .map(
-                place ->
-                    new MachineSpace.Disk(
-                        place.disk().toString(),
-                        bytesPerDisk + erasedPerDisk,
-                        bytesPerDisk,
-                        erasedPerDisk,
-                        lacksHoles))
-            .map(
-                disk ->
-                    new MachineSpace.FileSystem(
-                        disk.usedBytes(),
-                        disk.usedBytes() - freedPerDisk,
-                        0,
-                        0,
-                        new MachineSpace.OtherFiles(0, 0, 0),
-                        List.of(disk)))
+            .map(place ->
+                new MachineSpace.Disk(
+                    place.disk().toString(),
+                    bytesPerDisk + erasedPerDisk,
+                    bytesPerDisk,
+                    erasedPerDisk,
+                    lacksHoles))
+            .map(disk ->
+                new MachineSpace.FileSystem(
+                    disk.usedBytes(),
+                    disk.usedBytes() - freedPerDisk,
+                    0,
+                    0,
+                    new MachineSpace.OtherFiles(0, 0, 0),
+                    List.of(disk)))
             .toList();
     return new SpaceBreakdown(map, contents, fileSystems).view(Optional.empty(), "");
   }

@@ -310,10 +310,9 @@ class StatusEvaluationTest {
         .extracting(Finding::what)
         .anySatisfy(
             what -> assertThat(what).contains("machine node-1 is offline: connection refused"))
-        .anySatisfy(
-            what ->
-                assertThat(what)
-                    .contains("if az-1 or az-3 or az-4 fails now, some objects become unreadable"));
+        .anySatisfy(what ->
+            assertThat(what)
+                .contains("if az-1 or az-3 or az-4 fails now, some objects become unreadable"));
   }
 
   @ParameterizedTest
@@ -386,12 +385,11 @@ class StatusEvaluationTest {
     offline(1);
     lost.add(places.get(1).disk());
     assertThat(evaluated().findings())
-        .anySatisfy(
-            finding -> {
-              assertThat(finding.what())
-                  .contains("no other disk can take over its data in 1 placement group");
-              assertThat(finding.remedy()).contains("add a disk or a node in az-2");
-            });
+        .anySatisfy(finding -> {
+          assertThat(finding.what())
+              .contains("no other disk can take over its data in 1 placement group");
+          assertThat(finding.remedy()).contains("add a disk or a node in az-2");
+        });
   }
 
   @Test
@@ -644,9 +642,8 @@ class StatusEvaluationTest {
     var now = evaluated();
     assertThat(now.findings())
         .extracting(Finding::what)
-        .anySatisfy(
-            what ->
-                assertThat(what).contains("is offline: its folder is gone or no longer mounted"))
+        .anySatisfy(what ->
+            assertThat(what).contains("is offline: its folder is gone or no longer mounted"))
         .anySatisfy(
             what -> assertThat(what).contains("takes no writes: its file system is read-only"))
         .noneSatisfy(what -> assertThat(what).contains("full"));
@@ -657,10 +654,9 @@ class StatusEvaluationTest {
   void failed_requests_and_a_full_index_are_reported() {
     for (boolean isLasting : List.of(false, true)) {
       trouble =
-          only(
-              all ->
-                  all.requests =
-                      Optional.of(new RequestFailures.Recent(3, "a table is damaged", isLasting)));
+          only(all ->
+              all.requests =
+                  Optional.of(new RequestFailures.Recent(3, "a table is damaged", isLasting)));
       assertThat(evaluated().headline())
           .startsWith(isLasting ? "CRITICAL" : "WARNING")
           .contains("3 requests failed", "a table");
@@ -690,9 +686,8 @@ class StatusEvaluationTest {
     for (boolean isOutvoted : List.of(false, true)) {
       var found = List.of(new Divergence("b", NOW.minusSeconds(20), isOutvoted));
       trouble =
-          only(
-              all ->
-                  all.failedCommands = new FailedCommandMonitor.Count(0, Optional.empty(), found));
+          only(all ->
+              all.failedCommands = new FailedCommandMonitor.Count(0, Optional.empty(), found));
       assertThat(evaluated().headline())
           .startsWith((isOutvoted ? "WARNING" : "CRITICAL") + ": index replica b");
     }
@@ -748,13 +743,12 @@ class StatusEvaluationTest {
   void quotas_that_are_almost_full_are_reported() {
     var quota = Optional.of(100L);
     trouble =
-        only(
-            all ->
-                all.quotas =
-                    List.of(
-                        new QuotaUse(Quota.Scope.BUCKET, "half", 50, quota, 90, quota),
-                        new QuotaUse(Quota.Scope.BUCKET, "large", 91, quota, 0, Optional.empty()),
-                        new QuotaUse(Quota.Scope.ACCOUNT, "123", 0, Optional.empty(), 100, quota)));
+        only(all ->
+            all.quotas =
+                List.of(
+                    new QuotaUse(Quota.Scope.BUCKET, "half", 50, quota, 90, quota),
+                    new QuotaUse(Quota.Scope.BUCKET, "large", 91, quota, 0, Optional.empty()),
+                    new QuotaUse(Quota.Scope.ACCOUNT, "123", 0, Optional.empty(), 100, quota)));
     assertThat(evaluated().findings())
         .extracting(Finding::what)
         .containsExactly(
@@ -799,10 +793,9 @@ class StatusEvaluationTest {
   private String headlineWithOfflineReplicas(int count) {
     var three = new String[] {"index-1", "index-2", "index-3"};
     trouble =
-        only(
-            all ->
-                all.partitions =
-                    List.of(idle(Optional.empty(), "index-7"), idle(partition(4, three), three)));
+        only(all ->
+            all.partitions =
+                List.of(idle(Optional.empty(), "index-7"), idle(partition(4, three), three)));
     for (int at = 1; at <= 7; at++) {
       replica(
           "index-" + at, "az-" + (1 + at % 3), at == 7, Duration.ofMinutes(at <= count ? 1 : 0));
@@ -826,13 +819,12 @@ class StatusEvaluationTest {
                 new PartitionUse.Voters(
                     "index-1", three, Set.of("index-1", "index-3"), Set.of(), true));
     trouble =
-        only(
-            all ->
-                all.partitions =
-                    List.of(
-                        idle(Optional.empty(), "index-7"),
-                        new PartitionList.Row(
-                            row.partition(), row.from(), use, row.hotKey(), row.limits())));
+        only(all ->
+            all.partitions =
+                List.of(
+                    idle(Optional.empty(), "index-7"),
+                    new PartitionList.Row(
+                        row.partition(), row.from(), use, row.hotKey(), row.limits())));
     assertThat(evaluated().headline())
         .contains("partition 4 of the index lacks its replica on index-2");
   }
@@ -904,22 +896,21 @@ class StatusEvaluationTest {
             true,
             Optional.empty());
     trouble =
-        only(
-            all ->
-                all.partitions =
-                    List.of(
-                        new PartitionList.Row(
-                            Optional.empty(),
-                            Optional.empty(),
-                            idle,
-                            Optional.empty(),
-                            SplitLimits.DEFAULT),
-                        new PartitionList.Row(
-                            partition(2, "index-1"),
-                            Optional.empty(),
-                            busy,
-                            Optional.of("photos/a.jpg"),
-                            SplitLimits.DEFAULT)));
+        only(all ->
+            all.partitions =
+                List.of(
+                    new PartitionList.Row(
+                        Optional.empty(),
+                        Optional.empty(),
+                        idle,
+                        Optional.empty(),
+                        SplitLimits.DEFAULT),
+                    new PartitionList.Row(
+                        partition(2, "index-1"),
+                        Optional.empty(),
+                        busy,
+                        Optional.of("photos/a.jpg"),
+                        SplitLimits.DEFAULT)));
     replica("index-1", "az-1", true, Duration.ZERO);
     var now = evaluated();
     assertThat(details(StatusView.of(ENDPOINT, now, Optional.empty(), Optional.empty())))
@@ -943,10 +934,8 @@ class StatusEvaluationTest {
   @Test
   void an_overdue_copy_of_the_root_key_is_a_warning_unless_the_store_has_one_drive() {
     trouble =
-        only(
-            all ->
-                all.keys =
-                    new KeyStatus(false, true, Optional.empty(), List.of(), true, 1, Map.of()));
+        only(all ->
+            all.keys = new KeyStatus(false, true, Optional.empty(), List.of(), true, 1, Map.of()));
     assertThat(evaluated().headline())
         .startsWith("WARNING: the store holds data, but there is no copy");
     hasLocalDisks = true;
@@ -958,10 +947,8 @@ class StatusEvaluationTest {
   @Test
   void a_missing_copy_of_the_root_key_is_only_a_note_in_a_new_store() {
     trouble =
-        only(
-            all ->
-                all.keys =
-                    new KeyStatus(false, true, Optional.empty(), List.of(), false, 1, Map.of()));
+        only(all ->
+            all.keys = new KeyStatus(false, true, Optional.empty(), List.of(), false, 1, Map.of()));
     assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
     assertThat(evaluated().findings())
         .extracting(Finding::remedy)
@@ -1004,17 +991,16 @@ class StatusEvaluationTest {
     holders.values().removeIf("-"::equals);
     var report = new ShareReport(true, 1, 4, holders, Set.of(), Optional.of("a"), Optional.empty());
     trouble =
-        only(
-            all ->
-                all.keys =
-                    new KeyStatus(
-                        hasBackup,
-                        true,
-                        Optional.empty(),
-                        List.of(),
-                        false,
-                        1,
-                        Map.of(ShareReport.SINGLE_SERVER, report)));
+        only(all ->
+            all.keys =
+                new KeyStatus(
+                    hasBackup,
+                    true,
+                    Optional.empty(),
+                    List.of(),
+                    false,
+                    1,
+                    Map.of(ShareReport.SINGLE_SERVER, report)));
     replicas =
         new Replicas.Single(
             new IndexMirrors.State(2 - mirrorCount, true, true, ids.subList(1, 1 + mirrorCount)));
@@ -1045,10 +1031,8 @@ class StatusEvaluationTest {
               Optional.empty()));
     }
     trouble =
-        only(
-            all ->
-                all.keys =
-                    new KeyStatus(true, true, Optional.empty(), List.of(), false, 1, reports));
+        only(all ->
+            all.keys = new KeyStatus(true, true, Optional.empty(), List.of(), false, 1, reports));
     assertThat(evaluated().kinds().values())
         .extracting(snapshot().dataFolders()::remainingRedundancy)
         .containsExactly(mayFail);
@@ -1066,12 +1050,11 @@ class StatusEvaluationTest {
   @Test
   void an_access_log_that_its_target_bucket_refuses_is_reported() {
     trouble =
-        only(
-            all ->
-                all.refused =
-                    List.of(
-                        Phrase.of("web", "the access log of bucket web cannot be stored"),
-                        Phrase.of("other", "another")));
+        only(all ->
+            all.refused =
+                List.of(
+                    Phrase.of("web", "the access log of bucket web cannot be stored"),
+                    Phrase.of("other", "another")));
     assertThat(evaluated().headline())
         .startsWith("WARNING: the access log of bucket web cannot be stored; 1 other fails");
   }
@@ -1132,21 +1115,20 @@ class StatusEvaluationTest {
     var below =
         new DurabilityStatus.Shortfall("COLD", new Nines(9.47), new Nines(11), "add 1 disk");
     trouble =
-        only(
-            all ->
-                all.durability =
-                    new DurabilityStatus(
-                        Duration.ofHours(26),
-                        List.of(below),
-                        Optional.of(
-                            new DurabilityStatus.Figures(
-                                13.29,
-                                8.47,
-                                Optional.of("only a second site"),
-                                Optional.empty(),
-                                Optional.of(60_000_000L))),
-                        Set.of(),
-                        Optional.empty()));
+        only(all ->
+            all.durability =
+                new DurabilityStatus(
+                    Duration.ofHours(26),
+                    List.of(below),
+                    Optional.of(
+                        new DurabilityStatus.Figures(
+                            13.29,
+                            8.47,
+                            Optional.of("only a second site"),
+                            Optional.empty(),
+                            Optional.of(60_000_000L))),
+                    Set.of(),
+                    Optional.empty()));
     assertThat(details(StatusView.of("", evaluated(), Optional.empty(), Optional.empty())))
         .startsWith("OK")
         .contains(
@@ -1180,11 +1162,10 @@ class StatusEvaluationTest {
 
   @Test
   void slow_parts_are_named_if_they_stay_slow_and_are_not_offline() {
-    places.replaceAll(
-        place ->
-            place.node().equals("node-4")
-                ? new DiskLocation(place.disk(), "node-0", "rack", place.az(), 1)
-                : place);
+    places.replaceAll(place ->
+        place.node().equals("node-4")
+            ? new DiskLocation(place.disk(), "node-0", "rack", place.az(), 1)
+            : place);
     offline(3);
     var replicaFaults = Map.of("node-2", "its index drive is full", "node-3", "it is silent");
     var before =
@@ -1394,17 +1375,16 @@ class StatusEvaluationTest {
     offline(4);
     formCluster("node-0", "node-4");
     member =
-        member.map(
-            was ->
-                new MemberStatus(
-                    List.of(StripeKind.of(SCHEME)),
-                    1,
-                    Set.of(),
-                    was.indexAzs(),
-                    was.gatewayAzs(),
-                    was.peers(),
-                    0,
-                    was.roster()));
+        member.map(was ->
+            new MemberStatus(
+                List.of(StripeKind.of(SCHEME)),
+                1,
+                Set.of(),
+                was.indexAzs(),
+                was.gatewayAzs(),
+                was.peers(),
+                0,
+                was.roster()));
 
     assertThat(kindsThatAlert()).isEmpty();
   }
@@ -1423,10 +1403,8 @@ class StatusEvaluationTest {
     offline(5);
     formCluster();
     trouble =
-        only(
-            all ->
-                all.refused =
-                    List.of(Phrase.of("payroll", "the log of bucket payroll is refused")));
+        only(all ->
+            all.refused = List.of(Phrase.of("payroll", "the log of bucket payroll is refused")));
     var view = StatusView.of("", evaluated(), Optional.empty(), Optional.empty());
 
     assertThat(AdminJson.write(view.forMember(true))).contains("payroll");

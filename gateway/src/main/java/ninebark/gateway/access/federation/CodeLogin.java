@@ -126,9 +126,8 @@ public final class CodeLogin {
       return Stream.of("preferred_username", "email", "sub")
           .map(claims::getClaim)
           .filter(Objects::nonNull)
-          .map(
-              value ->
-                  Texts.replace(value.toString(), c -> !Texts.isAlphanumericOr("_+=,.@-", c), '-'))
+          .map(value ->
+              Texts.replace(value.toString(), c -> !Texts.isAlphanumericOr("_+=,.@-", c), '-'))
           .filter(name -> name.length() > 1)
           .findFirst()
           .map(name -> name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH)))

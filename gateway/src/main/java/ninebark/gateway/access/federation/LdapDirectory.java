@@ -218,16 +218,15 @@ public final class LdapDirectory {
         && name.codePointCount(0, name.length()) <= 64
         && !Character.isSpaceChar(name.charAt(0))
         && name.codePoints()
-            .allMatch(
-                c ->
-                    switch (Character.getType(c)) {
-                      case Character.CONTROL,
-                          Character.FORMAT,
-                          Character.PRIVATE_USE,
-                          Character.SURROGATE,
-                          Character.UNASSIGNED ->
-                          false;
-                      default -> "/\\*?".indexOf(c) < 0;
-                    });
+            .allMatch(c ->
+                switch (Character.getType(c)) {
+                  case Character.CONTROL,
+                      Character.FORMAT,
+                      Character.PRIVATE_USE,
+                      Character.SURROGATE,
+                      Character.UNASSIGNED ->
+                      false;
+                  default -> "/\\*?".indexOf(c) < 0;
+                });
   }
 }

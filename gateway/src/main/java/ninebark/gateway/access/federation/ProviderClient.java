@@ -79,12 +79,11 @@ final class ProviderClient implements AutoCloseable {
 
   private byte[] send(String url, Optional<String> form) throws IOException {
     var request = request(url);
-    form.ifPresent(
-        text ->
-            request
-                .header("content-type", "application/x-www-form-urlencoded")
-                .header("accept", "application/json")
-                .POST(BodyPublishers.ofString(text)));
+    form.ifPresent(text ->
+        request
+            .header("content-type", "application/x-www-form-urlencoded")
+            .header("accept", "application/json")
+            .POST(BodyPublishers.ofString(text)));
     WebClient.Response<byte[]> response;
     try {
       response = client.send(request, TIMEOUT, BodyHandlers.ofByteArray());

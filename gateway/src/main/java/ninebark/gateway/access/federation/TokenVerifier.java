@@ -169,13 +169,12 @@ public final class TokenVerifier {
     var claims = new HashMap<String, List<String>>();
     token
         .toJSONObject()
-        .forEach(
-            (name, value) -> {
-              var values = values(value);
-              if (!values.isEmpty()) {
-                claims.put(Texts.lowerCase(name), values);
-              }
-            });
+        .forEach((name, value) -> {
+          var values = values(value);
+          if (!values.isEmpty()) {
+            claims.put(Texts.lowerCase(name), values);
+          }
+        });
     // Last, so that no claim in other letters can replace them.
     claims.put("sub", List.of(token.getSubject()));
     claims.put("oaud", token.getAudience());
@@ -183,9 +182,8 @@ public final class TokenVerifier {
     var tags = new HashMap<String, String>();
     if (token.getClaim(TAGS) instanceof Map<?, ?> found
         && found.get("principal_tags") instanceof Map<?, ?> principalTags) {
-      principalTags.forEach(
-          (key, value) ->
-              values(value).stream().findFirst().ifPresent(tag -> tags.put(key.toString(), tag)));
+      principalTags.forEach((key, value) ->
+          values(value).stream().findFirst().ifPresent(tag -> tags.put(key.toString(), tag)));
     }
     return new VerifiedToken(token.getSubject(), audience, claims, tags);
   }

@@ -160,10 +160,9 @@ public final class ConsoleSessions {
     var _ = identities.refresh();
     return identities
         .provider(identities.accounts().owner().id().number(), issuer)
-        .map(
-            found ->
-                new OpenIdProvider(
-                    found.url, found.clientIds, found.thumbprints, AddressRule.DECLARED));
+        .map(found ->
+            new OpenIdProvider(
+                found.url, found.clientIds, found.thumbprints, AddressRule.DECLARED));
   }
 
   /** Returns the serial number of a user's MFA device; empty if the user has none. */

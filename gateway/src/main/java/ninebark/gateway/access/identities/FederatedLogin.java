@@ -80,20 +80,18 @@ public final class FederatedLogin {
     var role = roleArn.split(":", 6);
     var account =
         (role.length == 6 ? identities.accounts().named(role[4]) : Optional.<Account>empty())
-            .orElseThrow(
-                () ->
-                    new IamException(
-                        403, "AccessDenied", "Not authorized to perform sts:" + WITH_TOKEN));
+            .orElseThrow(() ->
+                new IamException(
+                    403, "AccessDenied", "Not authorized to perform sts:" + WITH_TOKEN));
     var issuer = TokenVerifier.issuerOf(token);
     var provider =
         identities
             .provider(account.id().number(), issuer)
-            .orElseThrow(
-                () ->
-                    new IamException(
-                        400,
-                        "InvalidIdentityToken",
-                        "No OpenIDConnect provider found in your account for " + issuer));
+            .orElseThrow(() ->
+                new IamException(
+                    400,
+                    "InvalidIdentityToken",
+                    "No OpenIDConnect provider found in your account for " + issuer));
     // Other accounts reach the store's own network only for a provider that its owner has too.
     var addresses =
         identities.provider(identities.accounts().owner().id().number(), issuer).isPresent()
@@ -103,13 +101,12 @@ public final class FederatedLogin {
     // name.
     var verified =
         ScopedValue.where(ClientId.CURRENT, new ClientId(account.id().value(), ""))
-            .call(
-                () ->
-                    verifier.verify(
-                        new OpenIdProvider(
-                            provider.url, provider.clientIds, provider.thumbprints, addresses),
-                        token,
-                        now));
+            .call(() ->
+                verifier.verify(
+                    new OpenIdProvider(
+                        provider.url, provider.clientIds, provider.thumbprints, addresses),
+                    token,
+                    now));
     return new Principal.Authenticated(
         account.id(),
         account.displayName(),
@@ -121,10 +118,8 @@ public final class FederatedLogin {
   private Principal.Authenticated userOfDirectory(
       QueryParameters parameters, Optional<InetAddress> client, Instant now) throws LoginException {
     var server =
-        directory.orElseThrow(
-            () ->
-                new IamException(
-                    400, "InvalidAction", "This store has no LDAP server for logins."));
+        directory.orElseThrow(() ->
+            new IamException(400, "InvalidAction", "This store has no LDAP server for logins."));
     var user =
         identities
             .failedLogins()

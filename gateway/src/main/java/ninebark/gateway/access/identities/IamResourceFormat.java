@@ -12,11 +12,10 @@ import tools.jackson.databind.json.JsonMapper;
 public final class IamResourceFormat {
   private static final JsonMapper JSON =
       JsonMapper.builder()
-          .changeDefaultVisibility(
-              was ->
-                  was.withVisibility(PropertyAccessor.ALL, Visibility.NONE)
-                      .withVisibility(PropertyAccessor.FIELD, Visibility.ANY)
-                      .withVisibility(PropertyAccessor.CREATOR, Visibility.ANY))
+          .changeDefaultVisibility(was ->
+              was.withVisibility(PropertyAccessor.ALL, Visibility.NONE)
+                  .withVisibility(PropertyAccessor.FIELD, Visibility.ANY)
+                  .withVisibility(PropertyAccessor.CREATOR, Visibility.ANY))
           .build();
 
   private IamResourceFormat() {}

@@ -620,16 +620,14 @@ public final class Identities
     return now.snapshot
         .accounts()
         .find(accessKeyId)
-        .or(
-            () ->
-                now.snapshot
-                    .ownerOfAccessKey(accessKeyId)
-                    .flatMap(
-                        row ->
-                            now.keys.computeIfAbsent(
-                                accessKeyId, id -> permanentKey(id, row, now.snapshot)))
-                    .filter(key -> time.isBefore(key.expires()))
-                    .map(PermanentKey::key));
+        .or(() ->
+            now.snapshot
+                .ownerOfAccessKey(accessKeyId)
+                .flatMap(row ->
+                    now.keys.computeIfAbsent(
+                        accessKeyId, id -> permanentKey(id, row, now.snapshot)))
+                .filter(key -> time.isBefore(key.expires()))
+                .map(PermanentKey::key));
   }
 
   @Override
@@ -705,19 +703,15 @@ public final class Identities
     var snapshot = current.snapshot;
     var fields = arn.split(":", -1);
     return (fields.length == 6 ? accounts().named(fields[4]) : Optional.<Account>empty())
-        .flatMap(
-            account -> {
-              var root = account.rootUser();
-              var holder =
-                  arn.equals(root.caller().arn())
-                      ? Optional.of(root)
-                      : snapshot
-                          .findByArn(arn)
-                          .flatMap(found -> holderOf(account, found, snapshot));
-              return holder.map(
-                  each ->
-                      new Principal.Authenticated(account.id(), account.displayName(), "", each));
-            });
+        .flatMap(account -> {
+          var root = account.rootUser();
+          var holder =
+              arn.equals(root.caller().arn())
+                  ? Optional.of(root)
+                  : snapshot.findByArn(arn).flatMap(found -> holderOf(account, found, snapshot));
+          return holder.map(
+              each -> new Principal.Authenticated(account.id(), account.displayName(), "", each));
+        });
   }
 
   private static Optional<KeyHolder> holderOf(
@@ -739,11 +733,10 @@ public final class Identities
         .accounts()
         .find(accessKeyId)
         .map(AccessKey::principal)
-        .or(
-            () ->
-                snapshot
-                    .ownerOfAccessKey(accessKeyId)
-                    .flatMap(row -> holderOfKey(accessKeyId, row, snapshot)));
+        .or(() ->
+            snapshot
+                .ownerOfAccessKey(accessKeyId)
+                .flatMap(row -> holderOfKey(accessKeyId, row, snapshot)));
   }
 
   private static Optional<Principal.Authenticated> holderOfKey(
@@ -751,18 +744,17 @@ public final class Identities
     return snapshot
         .accounts()
         .named(IamResourceFormat.accountOf(row))
-        .map(
-            account ->
-                new Principal.Authenticated(
-                    account.id(),
-                    account.displayName(),
-                    accessKeyId,
-                    snapshot.find(row).orElseThrow() instanceof User user
-                        ? KeyHolders.ofUser(
-                            account,
-                            user,
-                            KeyHolders.permissionsOf(account, user, accessKeyId, snapshot))
-                        : account.rootUser()));
+        .map(account ->
+            new Principal.Authenticated(
+                account.id(),
+                account.displayName(),
+                accessKeyId,
+                snapshot.find(row).orElseThrow() instanceof User user
+                    ? KeyHolders.ofUser(
+                        account,
+                        user,
+                        KeyHolders.permissionsOf(account, user, accessKeyId, snapshot))
+                    : account.rootUser()));
   }
 
   /**
@@ -791,11 +783,10 @@ public final class Identities
         ? Optional.empty()
         : secrets
             .open(SecretBox.Purpose.ACCESS_KEY, key.get().sealedSecret())
-            .map(
-                secret ->
-                    new PermanentKey(
-                        new AccessKey(secret, holder.get()),
-                        key.get().limits().expires().orElse(Instant.MAX)));
+            .map(secret ->
+                new PermanentKey(
+                    new AccessKey(secret, holder.get()),
+                    key.get().limits().expires().orElse(Instant.MAX)));
   }
 
   private static AccessKey accessKey(
@@ -828,12 +819,11 @@ public final class Identities
   /** Shortens the session to the time of its root key, so that the cache cannot prolong it. */
   private Optional<Session> session(String token, IdentitySnapshot snapshot) {
     return openRecent(SecretBox.Purpose.SESSION_TOKEN, token, snapshot)
-        .map(
-            opened -> {
-              var session = IamResourceFormat.decode(Session.class, opened.text());
-              var end = snapshot.rootKeys().endOfSessions(opened.version());
-              return end.isBefore(session.expires()) ? session.until(end) : session;
-            });
+        .map(opened -> {
+          var session = IamResourceFormat.decode(Session.class, opened.text());
+          var end = snapshot.rootKeys().endOfSessions(opened.version());
+          return end.isBefore(session.expires()) ? session.until(end) : session;
+        });
   }
 
   /** Returns a text, unless the sessions under the root key that has sealed it have ended. */
@@ -903,10 +893,9 @@ public final class Identities
     var snapshot = current.snapshot;
     return snapshot
         .group(snapshot.accounts().owner().id().number(), name)
-        .map(
-            group ->
-                Stream.concat(group.policies.keySet().stream(), group.attachedPolicies.stream())
-                    .toList());
+        .map(group ->
+            Stream.concat(group.policies.keySet().stream(), group.attachedPolicies.stream())
+                .toList());
   }
 
   /**

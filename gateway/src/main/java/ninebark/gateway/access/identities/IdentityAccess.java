@@ -30,25 +30,21 @@ public record IdentityAccess(String action, String resource, Map<String, List<St
    */
   public static IdentityAccess of(String action, String resource, Optional<IamResource> existing) {
     var values = new HashMap<String, List<String>>();
-    existing.ifPresent(
-        identity -> {
-          addTags(values, "aws:resourcetag/", identity.tags);
-          addTags(values, "iam:resourcetag/", identity.tags);
-          if (identity instanceof IamIdentity holder && !holder.boundary.isEmpty()) {
-            values.put(BOUNDARY, List.of(holder.boundary));
-          }
-        });
+    existing.ifPresent(identity -> {
+      addTags(values, "aws:resourcetag/", identity.tags);
+      addTags(values, "iam:resourcetag/", identity.tags);
+      if (identity instanceof IamIdentity holder && !holder.boundary.isEmpty()) {
+        values.put(BOUNDARY, List.of(holder.boundary));
+      }
+    });
     return new IdentityAccess(action, resource, values);
   }
 
   /** Names of condition keys ignore case, so a key can have the values of several tags. */
   private static void addTags(
       Map<String, List<String>> values, String prefix, Map<String, String> tags) {
-    tags.forEach(
-        (key, value) ->
-            values
-                .computeIfAbsent(prefix + Texts.lowerCase(key), _ -> new ArrayList<>())
-                .add(value));
+    tags.forEach((key, value) ->
+        values.computeIfAbsent(prefix + Texts.lowerCase(key), _ -> new ArrayList<>()).add(value));
   }
 
   private IdentityAccess with(Map<String, List<String>> more) {

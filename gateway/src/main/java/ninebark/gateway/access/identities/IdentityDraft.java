@@ -61,10 +61,9 @@ public final class IdentityDraft {
   /** Returns an identity that must not be changed. */
   public IamResource get(Kind kind, String name) {
     return current(IamResourceFormat.rowName(account, kind, name))
-        .orElseThrow(
-            () ->
-                IamException.noSuchEntity(
-                    "The " + kind.lowerCase() + " with name " + name + " cannot be found."));
+        .orElseThrow(() ->
+            IamException.noSuchEntity(
+                "The " + kind.lowerCase() + " with name " + name + " cannot be found."));
   }
 
   /** Returns the draft's own copy of an identity, whose changes become part of the draft. */
@@ -155,9 +154,8 @@ public final class IdentityDraft {
   /** Returns the users, groups and roles that have a managed policy, also as their boundary. */
   public List<IamIdentity> holdersOf(String policyArn) {
     return identities().stream()
-        .filter(
-            holder ->
-                holder.attachedPolicies.contains(policyArn) || holder.boundary.equals(policyArn))
+        .filter(holder ->
+            holder.attachedPolicies.contains(policyArn) || holder.boundary.equals(policyArn))
         .toList();
   }
 
@@ -179,16 +177,15 @@ public final class IdentityDraft {
     for (var each : base.list(account, kind)) {
       all.put(IamResourceFormat.rowName(account, kind, each.name), each);
     }
-    changes.forEach(
-        (row, changed) -> {
-          if (row.startsWith(IamResourceFormat.prefix(account, kind))) {
-            if (changed.isPresent()) {
-              all.put(row, changed.get());
-            } else {
-              all.remove(row);
-            }
-          }
-        });
+    changes.forEach((row, changed) -> {
+      if (row.startsWith(IamResourceFormat.prefix(account, kind))) {
+        if (changed.isPresent()) {
+          all.put(row, changed.get());
+        } else {
+          all.remove(row);
+        }
+      }
+    });
     return new ArrayList<>(all.values());
   }
 

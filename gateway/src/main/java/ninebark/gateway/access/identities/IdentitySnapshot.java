@@ -286,16 +286,13 @@ public final class IdentitySnapshot {
       return Optional.of(Session.proofOf(owner.id().number(), "", configured.get().secret()));
     }
     return ownerOfAccessKey(accessKeyId)
-        .flatMap(
-            row -> {
-              var holder = find(row).orElseThrow();
-              return holder
-                  .accessKey(accessKeyId)
-                  .flatMap(key -> secrets.open(SecretBox.Purpose.ACCESS_KEY, key.sealedSecret()))
-                  .map(
-                      secret ->
-                          Session.proofOf(IamResourceFormat.accountOf(row), holder.id, secret));
-            });
+        .flatMap(row -> {
+          var holder = find(row).orElseThrow();
+          return holder
+              .accessKey(accessKeyId)
+              .flatMap(key -> secrets.open(SecretBox.Purpose.ACCESS_KEY, key.sealedSecret()))
+              .map(secret -> Session.proofOf(IamResourceFormat.accountOf(row), holder.id, secret));
+        });
   }
 
   /** Returns true if the account with this number is closed. */
@@ -330,14 +327,13 @@ public final class IdentitySnapshot {
     int name = fields[5].lastIndexOf('/');
     return Optional.of(fields[5].indexOf('/'))
         .filter(end -> end > 0)
-        .flatMap(
-            end ->
-                find(
-                    fields[4]
-                        + "/"
-                        + fields[5].substring(0, end)
-                        + "/"
-                        + Texts.lowerCase(fields[5].substring(name + 1))))
+        .flatMap(end ->
+            find(
+                fields[4]
+                    + "/"
+                    + fields[5].substring(0, end)
+                    + "/"
+                    + Texts.lowerCase(fields[5].substring(name + 1))))
         .filter(found -> found.arn(fields[4]).equals(arn));
   }
 
@@ -359,23 +355,19 @@ public final class IdentitySnapshot {
   /** Returns the row name of the user or role with this unique id. */
   Optional<String> rowOf(String id) {
     return Optional.ofNullable(indexes.arnsById.get(id))
-        .flatMap(
-            arn ->
-                findByArn(arn)
-                    .map(
-                        found ->
-                            IamResourceFormat.rowName(
-                                arn.split(":", 6)[4], found.kind(), found.name)));
+        .flatMap(arn ->
+            findByArn(arn)
+                .map(found ->
+                    IamResourceFormat.rowName(arn.split(":", 6)[4], found.kind(), found.name)));
   }
 
   /** Returns the text of a managed policy. */
   public Optional<String> managedPolicy(String arn) {
     return BuiltInPolicies.document(arn)
-        .or(
-            () ->
-                findByArn(arn)
-                    .filter(ManagedPolicy.class::isInstance)
-                    .map(policy -> ((ManagedPolicy) policy).document()));
+        .or(() ->
+            findByArn(arn)
+                .filter(ManagedPolicy.class::isInstance)
+                .map(policy -> ((ManagedPolicy) policy).document()));
   }
 
   /** Returns the permissions of a user or role from its policies and those of its groups. */

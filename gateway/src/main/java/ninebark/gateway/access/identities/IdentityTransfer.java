@@ -35,12 +35,11 @@ public record IdentityTransfer(Identities identities, SecretBox secrets) {
 
   /** Returns the documents by their names in the index. Their secrets are not encrypted. */
   public Map<String, String> export() throws IOException {
-    return identities.commit(
-        base -> {
-          var documents = new TreeMap<String, String>();
-          base.rows().forEach((name, stored) -> documents.put(name, open(name, stored)));
-          return new Change<>(documents, Map.of());
-        });
+    return identities.commit(base -> {
+      var documents = new TreeMap<String, String>();
+      base.rows().forEach((name, stored) -> documents.put(name, open(name, stored)));
+      return new Change<>(documents, Map.of());
+    });
   }
 
   /** Returns the kind of the identity with this name in the index. */
@@ -51,12 +50,11 @@ public record IdentityTransfer(Identities identities, SecretBox secrets) {
   /** Returns the encryption keys among exported documents, by their names in the index. */
   public static Map<String, KmsKey> keys(Map<String, String> documents) {
     var keys = new HashMap<String, KmsKey>();
-    documents.forEach(
-        (name, text) -> {
-          if (decode(name, text) instanceof KmsKey key) {
-            keys.put(name, key);
-          }
-        });
+    documents.forEach((name, text) -> {
+      if (decode(name, text) instanceof KmsKey key) {
+        keys.put(name, key);
+      }
+    });
     return keys;
   }
 
@@ -75,16 +73,15 @@ public record IdentityTransfer(Identities identities, SecretBox secrets) {
             .instant()
             .plus(Duration.ofDays(KmsKey.MAX_WAITING_DAYS));
     keys(documents)
-        .forEach(
-            (name, key) -> {
-              if (key.deletion.isPresent()) {
-                key.deletion =
-                    Optional.ofNullable(here.get(name))
-                        .flatMap(known -> known.deletion)
-                        .or(() -> Optional.of(end));
-                result.put(name, IamResourceFormat.encode(key));
-              }
-            });
+        .forEach((name, key) -> {
+          if (key.deletion.isPresent()) {
+            key.deletion =
+                Optional.ofNullable(here.get(name))
+                    .flatMap(known -> known.deletion)
+                    .or(() -> Optional.of(end));
+            result.put(name, IamResourceFormat.encode(key));
+          }
+        });
     return result;
   }
 
@@ -101,26 +98,24 @@ public record IdentityTransfer(Identities identities, SecretBox secrets) {
    */
   public Result add(Map<String, String> documents) throws IOException {
     documents.forEach(IdentityTransfer::decode);
-    return identities.commit(
-        base -> {
-          var changes = new HashMap<String, Optional<String>>();
-          var added = new ArrayList<Named>();
-          var refused = new ArrayList<Named>();
-          documents.forEach(
-              (name, text) -> {
-                var copy = decode(name, text);
-                var named = new Named(copy.kind(), copy.name);
-                if (isTaken(base, name, copy) || isOlder(base, name, copy)) {
-                  refused.add(named);
-                } else if (base.find(name).filter(old -> open(name, old).equals(text)).isEmpty()) {
-                  StoredSecrets.replace(
-                      copy, (purpose, secret) -> Optional.of(secrets.seal(purpose, secret)));
-                  changes.put(name, Optional.of(IamResourceFormat.encode(copy)));
-                  added.add(named);
-                }
-              });
-          return new Change<>(new Result(added, refused), changes);
-        });
+    return identities.commit(base -> {
+      var changes = new HashMap<String, Optional<String>>();
+      var added = new ArrayList<Named>();
+      var refused = new ArrayList<Named>();
+      documents.forEach((name, text) -> {
+        var copy = decode(name, text);
+        var named = new Named(copy.kind(), copy.name);
+        if (isTaken(base, name, copy) || isOlder(base, name, copy)) {
+          refused.add(named);
+        } else if (base.find(name).filter(old -> open(name, old).equals(text)).isEmpty()) {
+          StoredSecrets.replace(
+              copy, (purpose, secret) -> Optional.of(secrets.seal(purpose, secret)));
+          changes.put(name, Optional.of(IamResourceFormat.encode(copy)));
+          added.add(named);
+        }
+      });
+      return new Change<>(new Result(added, refused), changes);
+    });
   }
 
   private static IamResource decode(String name, String text) {

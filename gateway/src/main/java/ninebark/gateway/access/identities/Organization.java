@@ -124,16 +124,15 @@ public final class Organization {
     member.created = now;
     configured
         .keys()
-        .forEach(
-            (id, secret) ->
-                member.keys.add(
-                    new UserKey(
-                        id,
-                        secrets.seal(SecretBox.Purpose.ACCESS_KEY, secret),
-                        true,
-                        now,
-                        KeyLimits.NONE,
-                        Optional.empty())));
+        .forEach((id, secret) ->
+            member.keys.add(
+                new UserKey(
+                    id,
+                    secrets.seal(SecretBox.Purpose.ACCESS_KEY, secret),
+                    true,
+                    now,
+                    KeyLimits.NONE,
+                    Optional.empty())));
     add(owner, member);
   }
 

@@ -119,15 +119,14 @@ public record ReplicatedIdentities(Identities identities, SecretBox secrets) {
   private static List<String> inOrder(IdentitySnapshot base, Collection<String> names) {
     var sorted = new ArrayList<>(names);
     sorted.sort(
-        Comparator.comparingInt(
-            name ->
-                base.find(name).isEmpty()
-                    ? 3
-                    : switch (IamResourceFormat.kindOf(name)) {
-                      case POLICY -> 0;
-                      case GROUP -> 1;
-                      default -> 2;
-                    }));
+        Comparator.comparingInt(name ->
+            base.find(name).isEmpty()
+                ? 3
+                : switch (IamResourceFormat.kindOf(name)) {
+                  case POLICY -> 0;
+                  case GROUP -> 1;
+                  default -> 2;
+                }));
     return sorted;
   }
 
@@ -187,20 +186,19 @@ public record ReplicatedIdentities(Identities identities, SecretBox secrets) {
       others.forEach(this::merge);
       var documents = new HashMap<String, Optional<String>>();
       var usedKeys = new HashSet<String>();
-      merged.forEach(
-          (name, result) -> {
-            var own = ReplicatedIdentity.of(base, name, secrets);
-            var identity = identities.get(name);
-            identity.ifPresent(each -> dropForeignKeys(name, each, usedKeys));
-            if (!identity.map(IamResourceFormat::encode).equals(own.document())) {
-              documents.put(name, identity.map(this::sealed));
-            }
-            // Also if nothing else changes: these are the times of the source's changes.
-            if (!result.times().equals(own.times()) || documents.containsKey(name)) {
-              documents.put(
-                  ChangeTimes.ROW + name, Optional.of(IamResourceFormat.encode(result.times())));
-            }
-          });
+      merged.forEach((name, result) -> {
+        var own = ReplicatedIdentity.of(base, name, secrets);
+        var identity = identities.get(name);
+        identity.ifPresent(each -> dropForeignKeys(name, each, usedKeys));
+        if (!identity.map(IamResourceFormat::encode).equals(own.document())) {
+          documents.put(name, identity.map(this::sealed));
+        }
+        // Also if nothing else changes: these are the times of the source's changes.
+        if (!result.times().equals(own.times()) || documents.containsKey(name)) {
+          documents.put(
+              ChangeTimes.ROW + name, Optional.of(IamResourceFormat.encode(result.times())));
+        }
+      });
       return new Change<>(new Merged(different), documents);
     }
 
@@ -283,27 +281,22 @@ public record ReplicatedIdentities(Identities identities, SecretBox secrets) {
       }
       identity
           .accessKeys()
-          .removeIf(
-              key -> {
-                boolean isForeign = !usedKeys.add(key.id()) || isTaken(name, key);
-                if (isForeign) {
-                  different.put(name, "its access key " + key.id() + " belongs to another user");
-                }
-                return isForeign;
-              });
+          .removeIf(key -> {
+            boolean isForeign = !usedKeys.add(key.id()) || isTaken(name, key);
+            if (isForeign) {
+              different.put(name, "its access key " + key.id() + " belongs to another user");
+            }
+            return isForeign;
+          });
     }
 
     private boolean isTaken(String name, UserKey key) {
       return base.accounts().find(key.id()).isPresent()
           || base.ownerOfAccessKey(key.id())
               .filter(owner -> !owner.equals(name))
-              .filter(
-                  owner ->
-                      !identities.containsKey(owner)
-                          || identities
-                              .get(owner)
-                              .flatMap(it -> it.accessKey(key.id()))
-                              .isPresent())
+              .filter(owner ->
+                  !identities.containsKey(owner)
+                      || identities.get(owner).flatMap(it -> it.accessKey(key.id())).isPresent())
               .isPresent();
     }
 

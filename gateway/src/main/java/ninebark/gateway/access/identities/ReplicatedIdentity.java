@@ -62,25 +62,24 @@ record ReplicatedIdentity(Optional<String> document, ChangeTimes times) {
             .filter(name -> changes.get(name).isEmpty() && base.find(name).isPresent())
             .toList();
     var rows = new HashMap<String, Optional<String>>();
-    changes.forEach(
-        (name, text) -> {
-          boolean hasTimes =
-              !name.equals(RootKeyHistory.ROW)
-                  && !name.startsWith(ChangeTimes.ROW)
-                  && !changes.containsKey(ChangeTimes.ROW + name);
-          if (hasTimes) {
-            var changed = text.map(each -> IamResourceFormat.decodeRow(name, each));
-            var times =
-                before(base, name, changed, removed, secrets)
-                    .changed(
-                        IamResourceFormat.kindOf(name),
-                        changed.map(each -> open(each, secrets)),
-                        ChronoUnit.MICROS.between(Instant.EPOCH, now));
-            if (!times.equals(base.times(name))) {
-              rows.put(ChangeTimes.ROW + name, Optional.of(IamResourceFormat.encode(times)));
-            }
-          }
-        });
+    changes.forEach((name, text) -> {
+      boolean hasTimes =
+          !name.equals(RootKeyHistory.ROW)
+              && !name.startsWith(ChangeTimes.ROW)
+              && !changes.containsKey(ChangeTimes.ROW + name);
+      if (hasTimes) {
+        var changed = text.map(each -> IamResourceFormat.decodeRow(name, each));
+        var times =
+            before(base, name, changed, removed, secrets)
+                .changed(
+                    IamResourceFormat.kindOf(name),
+                    changed.map(each -> open(each, secrets)),
+                    ChronoUnit.MICROS.between(Instant.EPOCH, now));
+        if (!times.equals(base.times(name))) {
+          rows.put(ChangeTimes.ROW + name, Optional.of(IamResourceFormat.encode(times)));
+        }
+      }
+    });
     return rows;
   }
 
@@ -111,11 +110,8 @@ record ReplicatedIdentity(Optional<String> document, ChangeTimes times) {
   static ReplicatedIdentity of(IdentitySnapshot base, String name, SecretBox secrets) {
     return new ReplicatedIdentity(
         base.find(name)
-            .map(
-                stored ->
-                    open(
-                        IamResourceFormat.decodeRow(name, IamResourceFormat.encode(stored)),
-                        secrets)),
+            .map(stored ->
+                open(IamResourceFormat.decodeRow(name, IamResourceFormat.encode(stored)), secrets)),
         base.times(name));
   }
 
@@ -259,11 +255,10 @@ record ReplicatedIdentity(Optional<String> document, ChangeTimes times) {
     if (json.isObject()) {
       json.properties().forEach(field -> parts.put(field.getKey(), field.getValue()));
     } else if (json.isArray()) {
-      json.forEach(
-          element ->
-              parts.put(
-                  element.isObject() ? element.path("id").asString("") : element.asString(""),
-                  element));
+      json.forEach(element ->
+          parts.put(
+              element.isObject() ? element.path("id").asString("") : element.asString(""),
+              element));
     } else {
       return Optional.empty();
     }

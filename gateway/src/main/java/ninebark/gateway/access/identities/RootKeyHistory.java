@@ -149,12 +149,10 @@ record RootKeyHistory(List<Version> versions) {
   RootKeyHistory withoutOldKeys(StoreTime time) {
     return new RootKeyHistory(
         versions.stream()
-            .map(
-                version ->
-                    time.earliestFor(version.created)
-                            .isBefore(version.created.plus(DISTRIBUTION_TIME))
-                        ? version
-                        : new Version(version.fingerprint, version.created, ""))
+            .map(version ->
+                time.earliestFor(version.created).isBefore(version.created.plus(DISTRIBUTION_TIME))
+                    ? version
+                    : new Version(version.fingerprint, version.created, ""))
             .toList());
   }
 }

@@ -57,11 +57,9 @@ public record RootKeyRotation(Identities identities, SecretBox secrets, StoreClo
       throws IOException {
     var added = Stream.concat(adopted.stream(), Stream.of(RootKeys.Version.random())).toList();
     var _ =
-        identities.commit(
-            base ->
-                new Change<>(
-                    added,
-                    row(amend.apply(base.rootKeys().withNew(secrets, added, clock.instant())))));
+        identities.commit(base ->
+            new Change<>(
+                added, row(amend.apply(base.rootKeys().withNew(secrets, added, clock.instant())))));
     return finish();
   }
 
@@ -75,29 +73,27 @@ public record RootKeyRotation(Identities identities, SecretBox secrets, StoreClo
    */
   void publish() throws IOException {
     var _ =
-        identities.commit(
-            base -> {
-              var now = clock.instant();
-              var complete = base.rootKeys().with(secrets, now);
-              if (complete.equals(base.rootKeys())) {
-                return new Change<>(complete, Map.of());
-              }
-              boolean isNewStore = base.rootKeys().versions().isEmpty();
-              var published = isNewStore ? complete : complete.withoutOldSessions(now);
-              return new Change<>(published, row(published));
-            });
+        identities.commit(base -> {
+          var now = clock.instant();
+          var complete = base.rootKeys().with(secrets, now);
+          if (complete.equals(base.rootKeys())) {
+            return new Change<>(complete, Map.of());
+          }
+          boolean isNewStore = base.rootKeys().versions().isEmpty();
+          var published = isNewStore ? complete : complete.withoutOldSessions(now);
+          return new Change<>(published, row(published));
+        });
   }
 
   /** Encrypts the secrets that an interrupted rotation has left, and forgets what is too old. */
   public int finish() throws IOException {
     var _ =
-        identities.commit(
-            base -> {
-              var kept = base.rootKeys().withoutOldKeys(clock.time());
-              // A process that could not save a version depends on this row at its next start.
-              boolean isNeeded = kept.equals(base.rootKeys()) || !secrets.rootKeys().save();
-              return new Change<>(kept, isNeeded ? Map.of() : row(kept));
-            });
+        identities.commit(base -> {
+          var kept = base.rootKeys().withoutOldKeys(clock.time());
+          // A process that could not save a version depends on this row at its next start.
+          boolean isNeeded = kept.equals(base.rootKeys()) || !secrets.rootKeys().save();
+          return new Change<>(kept, isNeeded ? Map.of() : row(kept));
+        });
     int total = 0;
     while (true) {
       int count = identities.commit(this::nextGroup);

@@ -91,17 +91,16 @@ record ConditionCompiler(String key, List<String> values, boolean variables) {
 
   private Comparison strings(PolicyText.Comparison comparison) {
     return new Strings(
-        all(
-            value -> {
-              var text = PolicyText.parse(value, comparison, variables);
-              // A text that the key never has, such as a range of addresses, would void a Deny.
-              var fixed =
-                  comparison == PolicyText.Comparison.EQUAL_IGNORING_CASE
-                      ? Texts.lowerCase(value)
-                      : value;
-              return Optional.of(text)
-                  .filter(_ -> !text.isFixed() || ConditionKeyNames.canHave(key, fixed));
-            }));
+        all(value -> {
+          var text = PolicyText.parse(value, comparison, variables);
+          // A text that the key never has, such as a range of addresses, would void a Deny.
+          var fixed =
+              comparison == PolicyText.Comparison.EQUAL_IGNORING_CASE
+                  ? Texts.lowerCase(value)
+                  : value;
+          return Optional.of(text)
+              .filter(_ -> !text.isFixed() || ConditionKeyNames.canHave(key, fixed));
+        }));
   }
 
   private Comparison numbers(IntPredicate relation) {
@@ -114,11 +113,10 @@ record ConditionCompiler(String key, List<String> values, boolean variables) {
 
   private Optional<List<PolicyText>> arn(String value) {
     return Arns.splitPattern(value)
-        .map(
-            components ->
-                components.stream()
-                    .map(each -> PolicyText.parse(each, PolicyText.Comparison.LIKE, variables))
-                    .toList());
+        .map(components ->
+            components.stream()
+                .map(each -> PolicyText.parse(each, PolicyText.Comparison.LIKE, variables))
+                .toList());
   }
 
   private static Optional<byte[]> binary(String value) {

@@ -295,15 +295,9 @@ public record Policy(List<Statement> statements) {
     return new Policy(
         statements.stream()
             .filter(each -> each.effect == Effect.ALLOW || each.conditions.isEmpty())
-            .map(
-                each ->
-                    new Statement(
-                        each.id,
-                        each.effect,
-                        each.principals,
-                        each.actions,
-                        each.resources,
-                        List.of()))
+            .map(each ->
+                new Statement(
+                    each.id, each.effect, each.principals, each.actions, each.resources, List.of()))
             .toList());
   }
 
@@ -321,19 +315,17 @@ public record Policy(List<Statement> statements) {
   /** Returns true if each statement denies something to everyone. */
   public boolean onlyDeniesEveryone() {
     return statements.stream()
-        .allMatch(
-            each ->
-                each.effect() == Effect.DENY && each.principals() instanceof Principals.Everyone);
+        .allMatch(each ->
+            each.effect() == Effect.DENY && each.principals() instanceof Principals.Everyone);
   }
 
   /** Returns the policy without the statements that allow something to everyone. */
   public Policy withoutPublicAccess() {
     return new Policy(
         statements.stream()
-            .filter(
-                statement ->
-                    statement.effect() == Effect.DENY
-                        || !(statement.principals() instanceof Principals.Everyone))
+            .filter(statement ->
+                statement.effect() == Effect.DENY
+                    || !(statement.principals() instanceof Principals.Everyone))
             .toList());
   }
 
@@ -394,11 +386,10 @@ public record Policy(List<Statement> statements) {
    */
   public boolean isPublic() {
     return statements.stream()
-        .anyMatch(
-            statement ->
-                statement.effect() == Effect.ALLOW
-                    && statement.principals() instanceof Principals.Everyone
-                    && statement.conditions().stream().noneMatch(Condition::limitsCallers));
+        .anyMatch(statement ->
+            statement.effect() == Effect.ALLOW
+                && statement.principals() instanceof Principals.Everyone
+                && statement.conditions().stream().noneMatch(Condition::limitsCallers));
   }
 
   /**
@@ -525,9 +516,7 @@ public record Policy(List<Statement> statements) {
   /** Returns true if a statement allows an action on some resource, under some condition. */
   boolean mayAllow(String action) {
     return statements.stream()
-        .anyMatch(
-            each ->
-                each.effect() == Effect.ALLOW
-                    && each.actions().includes(action, ConditionValues.NONE));
+        .anyMatch(each ->
+            each.effect() == Effect.ALLOW && each.actions().includes(action, ConditionValues.NONE));
   }
 }

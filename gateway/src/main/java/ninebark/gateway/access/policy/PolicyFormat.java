@@ -184,11 +184,10 @@ final class PolicyFormat {
       }
       if (action.isFixed()) {
         S3Actions.intended(action.source())
-            .ifPresent(
-                intended -> {
-                  throw malformed("Policy has invalid action, expected " + intended)
-                      .with("Detail", action.source());
-                });
+            .ifPresent(intended -> {
+              throw malformed("Policy has invalid action, expected " + intended)
+                  .with("Detail", action.source());
+            });
       }
     }
     return actions;

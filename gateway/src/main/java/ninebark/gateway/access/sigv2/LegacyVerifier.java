@@ -161,10 +161,9 @@ public record LegacyVerifier(AccessKeys accessKeys) {
     var date =
         HttpDates.parse(dateText)
             .or(() -> AmzDate.parse(dateText))
-            .orElseThrow(
-                () ->
-                    S3Error.ACCESS_DENIED.because(
-                        "AWS authentication requires a valid Date or x-amz-date header"));
+            .orElseThrow(() ->
+                S3Error.ACCESS_DENIED.because(
+                    "AWS authentication requires a valid Date or x-amz-date header"));
     if (Duration.between(date, now).abs().compareTo(SignatureVerifier.MAX_SKEW) > 0) {
       throw S3Error.REQUEST_TIME_TOO_SKEWED
           .with("RequestTime", dateText)

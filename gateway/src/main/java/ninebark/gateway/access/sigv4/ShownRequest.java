@@ -41,11 +41,10 @@ public final class ShownRequest {
   public static String lines(String toSign) {
     return toSign
         .lines()
-        .map(
-            line -> {
-              var name = line.substring(0, Math.max(0, line.indexOf(':')));
-              return isCredential(name) ? name + ":" + HIDDEN : line;
-            })
+        .map(line -> {
+          var name = line.substring(0, Math.max(0, line.indexOf(':')));
+          return isCredential(name) ? name + ":" + HIDDEN : line;
+        })
         .collect(Collectors.joining("\n"));
   }
 
@@ -63,11 +62,10 @@ public final class ShownRequest {
   static QueryParameters query(QueryParameters sent) {
     return new QueryParameters(
         sent.all().stream()
-            .map(
-                each ->
-                    isCredential(Texts.lowerCase(each.name()))
-                        ? new QueryParameters.Parameter(each.name(), HIDDEN)
-                        : each)
+            .map(each ->
+                isCredential(Texts.lowerCase(each.name()))
+                    ? new QueryParameters.Parameter(each.name(), HIDDEN)
+                    : each)
             .toList());
   }
 

@@ -261,12 +261,11 @@ public final class SignatureVerifier {
     }
     var date =
         AmzDate.parse(amzDate)
-            .orElseThrow(
-                () ->
-                    S3Error.invalidArgument(
-                        "X-Amz-Date must be in the ISO8601 Long Format \"yyyyMMdd'T'HHmmss'Z'\"",
-                        "X-Amz-Date",
-                        amzDate));
+            .orElseThrow(() ->
+                S3Error.invalidArgument(
+                    "X-Amz-Date must be in the ISO8601 Long Format \"yyyyMMdd'T'HHmmss'Z'\"",
+                    "X-Amz-Date",
+                    amzDate));
     if (date.minus(MAX_SKEW).isAfter(now)) {
       throw S3Error.ACCESS_DENIED
           .because("Request is not valid yet")
@@ -292,16 +291,15 @@ public final class SignatureVerifier {
   }
 
   private void checkRegion(Claim claim) {
-    region.ifPresent(
-        expected -> {
-          if (!expected.equals(claim.scope().region())) {
-            throw malformed(
-                    claim.presigned(),
-                    "the region '%s' is wrong; expecting '%s'"
-                        .formatted(claim.scope().region(), expected))
-                .with("Region", expected);
-          }
-        });
+    region.ifPresent(expected -> {
+      if (!expected.equals(claim.scope().region())) {
+        throw malformed(
+                claim.presigned(),
+                "the region '%s' is wrong; expecting '%s'"
+                    .formatted(claim.scope().region(), expected))
+            .with("Region", expected);
+      }
+    });
   }
 
   private AccessKeys.AccessKey accessKey(Claim claim, Optional<String> sessionToken) {
@@ -347,10 +345,9 @@ public final class SignatureVerifier {
       return true;
     }
     return withConnectionHeaders(claim, headers).stream()
-        .anyMatch(
-            restored ->
-                matches.test(target.path(), restored)
-                    || (reencoded.isPresent() && matches.test(reencoded.get(), restored)));
+        .anyMatch(restored ->
+            matches.test(target.path(), restored)
+                || (reencoded.isPresent() && matches.test(reencoded.get(), restored)));
   }
 
   /**
@@ -359,12 +356,11 @@ public final class SignatureVerifier {
    */
   private static List<Headers> withConnectionHeaders(Claim claim, Headers headers) {
     var removed = Headers.builder();
-    CONNECTION_HEADERS.forEach(
-        (name, value) -> {
-          if (claim.signedHeaders().contains(name) && !headers.has(name)) {
-            removed.add(name, value);
-          }
-        });
+    CONNECTION_HEADERS.forEach((name, value) -> {
+      if (claim.signedHeaders().contains(name) && !headers.has(name)) {
+        removed.add(name, value);
+      }
+    });
     var restored = headers.and(removed.build());
     var candidates = new ArrayList<Headers>();
     if (removed.count() > 0) {
@@ -423,10 +419,9 @@ public final class SignatureVerifier {
             .orElse("");
     var date =
         AmzDate.parse(amzDate)
-            .orElseThrow(
-                () ->
-                    S3Error.ACCESS_DENIED.because(
-                        "AWS authentication requires a valid Date or x-amz-date header"));
+            .orElseThrow(() ->
+                S3Error.ACCESS_DENIED.because(
+                    "AWS authentication requires a valid Date or x-amz-date header"));
     if (Duration.between(date, now).abs().compareTo(MAX_SKEW) > 0) {
       throw S3Error.REQUEST_TIME_TOO_SKEWED
           .with("RequestTime", amzDate)
@@ -460,10 +455,9 @@ public final class SignatureVerifier {
     var amzDate = query.first("X-Amz-Date").orElseThrow();
     var date =
         AmzDate.parse(amzDate)
-            .orElseThrow(
-                () ->
-                    S3Error.AUTHORIZATION_QUERY_PARAMETERS_ERROR.because(
-                        "X-Amz-Date must be in the ISO8601 Long Format \"yyyyMMdd'T'HHmmss'Z'\""));
+            .orElseThrow(() ->
+                S3Error.AUTHORIZATION_QUERY_PARAMETERS_ERROR.because(
+                    "X-Amz-Date must be in the ISO8601 Long Format \"yyyyMMdd'T'HHmmss'Z'\""));
     var expiresText = query.first("X-Amz-Expires").orElseThrow();
     if (!Texts.isDigits(Texts.withoutPrefix("-", expiresText), 18)) {
       throw S3Error.AUTHORIZATION_QUERY_PARAMETERS_ERROR.because(
@@ -592,10 +586,9 @@ public final class SignatureVerifier {
     }
     return header
         .or(() -> Optional.of(Sha256.EMPTY_HEX).filter(_ -> isLenient))
-        .orElseThrow(
-            () ->
-                S3Error.INVALID_REQUEST.because(
-                    "Missing required header for this request: x-amz-content-sha256"));
+        .orElseThrow(() ->
+            S3Error.INVALID_REQUEST.because(
+                "Missing required header for this request: x-amz-content-sha256"));
   }
 
   /**

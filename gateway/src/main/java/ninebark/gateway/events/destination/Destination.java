@@ -73,11 +73,10 @@ public final class Destination implements AutoCloseable {
    */
   public void check(String id, byte[] testEvent) throws IOException, InterruptedException {
     var _ =
-        use(
-            client -> {
-              client.check(id, testEvent);
-              return id;
-            });
+        use(client -> {
+          client.check(id, testEvent);
+          return id;
+        });
   }
 
   /** Returns the most events to send together. */
@@ -97,11 +96,10 @@ public final class Destination implements AutoCloseable {
    */
   public void sendAll(List<EventMessage> messages) throws IOException, InterruptedException {
     var _ =
-        use(
-            client -> {
-              client.sendAll(messages);
-              return messages;
-            });
+        use(client -> {
+          client.sendAll(messages);
+          return messages;
+        });
   }
 
   /**
@@ -114,11 +112,10 @@ public final class Destination implements AutoCloseable {
   public void sendEach(EventMessage first, Supplier<Optional<EventMessage>> next)
       throws IOException, InterruptedException {
     var _ =
-        use(
-            client -> {
-              client.sendEach(first, next);
-              return first;
-            });
+        use(client -> {
+          client.sendEach(first, next);
+          return first;
+        });
   }
 
   private interface Use<T> {

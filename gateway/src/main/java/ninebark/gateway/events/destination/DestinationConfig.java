@@ -90,14 +90,13 @@ public record DestinationConfig(
   }
 
   private static void checkWebhook(Map<String, String> properties, Optional<String> secret) {
-    properties.forEach(
-        (name, value) -> {
-          if (!OF_WEBHOOK.containsKey(name) || !OF_WEBHOOK.get(name).matcher(value).matches()) {
-            throw new IllegalArgumentException(
-                "properties: found %s, expected max-records with a number up to 999, or authorization: bearer"
-                    .formatted(properties.keySet()));
-          }
-        });
+    properties.forEach((name, value) -> {
+      if (!OF_WEBHOOK.containsKey(name) || !OF_WEBHOOK.get(name).matcher(value).matches()) {
+        throw new IllegalArgumentException(
+            "properties: found %s, expected max-records with a number up to 999, or authorization: bearer"
+                .formatted(properties.keySet()));
+      }
+    });
     if (properties.containsKey(AUTHORIZATION) && !TOKEN.matcher(secret.orElse("")).matches()) {
       throw new IllegalArgumentException(
           "secret: found none or other characters, expected a token in printable ASCII");

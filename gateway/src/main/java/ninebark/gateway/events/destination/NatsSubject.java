@@ -64,12 +64,9 @@ final class NatsSubject implements DestinationClient {
   public void sendAll(List<EventMessage> messages) throws Exception {
     var sent =
         messages.stream()
-            .map(
-                each ->
-                    stream.publishAsync(
-                        subject,
-                        each.body(),
-                        PublishOptions.builder().messageId(each.id()).build()))
+            .map(each ->
+                stream.publishAsync(
+                    subject, each.body(), PublishOptions.builder().messageId(each.id()).build()))
             .toList();
     for (var each : sent) {
       try {

@@ -104,16 +104,14 @@ public final class ChangeSender implements Worker.Owner, AutoCloseable {
   /** Returns the consumers that fail, if this process sends the changes. */
   public List<Failure> failures() {
     return deliveries.entrySet().stream()
-        .flatMap(
-            entry ->
-                entry.getValue().failure().stream()
-                    .map(
-                        reason ->
-                            new Failure(
-                                entry.getKey().bucket(),
-                                entry.getKey().name(),
-                                entry.getValue().oldest().orElseGet(clock::instant),
-                                reason)))
+        .flatMap(entry ->
+            entry.getValue().failure().stream()
+                .map(reason ->
+                    new Failure(
+                        entry.getKey().bucket(),
+                        entry.getKey().name(),
+                        entry.getValue().oldest().orElseGet(clock::instant),
+                        reason)))
         .sorted(Comparator.comparing(Failure::since))
         .toList();
   }
@@ -147,13 +145,12 @@ public final class ChangeSender implements Worker.Owner, AutoCloseable {
       behind += feed.last() - slowest;
     }
     waiting = behind;
-    deliveries.forEach(
-        (recipient, delivery) -> {
-          if (!late.containsKey(recipient)) {
-            // It has everything, or is no longer a consumer.
-            delivery.setFeeds(List.of());
-          }
-        });
+    deliveries.forEach((recipient, delivery) -> {
+      if (!late.containsKey(recipient)) {
+        // It has everything, or is no longer a consumer.
+        delivery.setFeeds(List.of());
+      }
+    });
     late.forEach(this::start);
     deliveries
         .entrySet()

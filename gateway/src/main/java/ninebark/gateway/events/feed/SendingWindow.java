@@ -348,16 +348,13 @@ final class SendingWindow implements AutoCloseable {
   synchronized Optional<String> refusal() {
     return refused.values().stream()
         .findFirst()
-        .map(
-            first ->
-                "%s of '%s': %s%s"
-                    .formatted(
-                        refused.size() == 1
-                            ? "the event"
-                            : refused.size() + " events, such as that",
-                        first.sending.change().key().value(),
-                        first.reason.getMessage(),
-                        hasAccepted() ? ", others are accepted" : ""));
+        .map(first ->
+            "%s of '%s': %s%s"
+                .formatted(
+                    refused.size() == 1 ? "the event" : refused.size() + " events, such as that",
+                    first.sending.change().key().value(),
+                    first.reason.getMessage(),
+                    hasAccepted() ? ", others are accepted" : ""));
   }
 
   private synchronized void finished(List<Sending> sent) {

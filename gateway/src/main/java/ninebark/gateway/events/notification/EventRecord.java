@@ -106,10 +106,8 @@ public final class EventRecord {
     var detail =
         change
             .detail()
-            .filter(
-                each ->
-                    !(each instanceof Change.Detail.Described)
-                        && change.kind() != Change.Kind.DELETE);
+            .filter(each ->
+                !(each instanceof Change.Detail.Described) && change.kind() != Change.Kind.DELETE);
     var name = bucket.name().value();
     // S3 increases the version for events with fields that others lack.
     return ("{\"eventVersion\":" + (detail.isPresent() ? "\"2.3\"" : "\"2.1\""))

@@ -78,17 +78,16 @@ public record EventReplay(Index index, Destinations destinations) {
     return index
         .query(new Query.HeadObject(bucket.id(), key))
         .hit()
-        .map(
-            info ->
-                new Change(
-                    sequence,
-                    info.partCount() > 0 ? Change.Kind.COMPLETE_UPLOAD : Change.Kind.PUT,
-                    key,
-                    info.version(),
-                    Optional.of(info.etag()),
-                    info.length(),
-                    info.lastModified(),
-                    Optional.empty(),
-                    Change.Detail.Described.of(info.headers())));
+        .map(info ->
+            new Change(
+                sequence,
+                info.partCount() > 0 ? Change.Kind.COMPLETE_UPLOAD : Change.Kind.PUT,
+                key,
+                info.version(),
+                Optional.of(info.etag()),
+                info.length(),
+                info.lastModified(),
+                Optional.empty(),
+                Change.Detail.Described.of(info.headers())));
   }
 }

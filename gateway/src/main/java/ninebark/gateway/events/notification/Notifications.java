@@ -87,9 +87,8 @@ public record Notifications(Index index, Destinations destinations, InstantSourc
     private int sendJoined(List<Change> changes) throws IOException, InterruptedException {
       var selected =
           changes.stream()
-              .flatMap(
-                  change ->
-                      ruleFor(change).stream().map(rule -> new EventRecord.Selected(rule, change)))
+              .flatMap(change ->
+                  ruleFor(change).stream().map(rule -> new EventRecord.Selected(rule, change)))
               .toList();
       if (!selected.isEmpty()) {
         var body = EventRecord.of(bucket, selected);
@@ -137,18 +136,17 @@ public record Notifications(Index index, Destinations destinations, InstantSourc
     /** Returns the message about a change, if a rule selects it. */
     private Optional<EventMessage> message(Change change) {
       return ruleFor(change)
-          .map(
-              rule ->
-                  new EventMessage(
-                      // The same for each attempt. The time distinguishes changes after a recovery,
-                      // and the key those of several partitions.
-                      String.join(
-                          "-",
-                          id(change.sequence()),
-                          Long.toHexString(change.time().toEpochMilli()),
-                          Integer.toHexString(change.key().value().hashCode())),
-                      change.key().value(),
-                      EventRecord.of(bucket, rule, change)));
+          .map(rule ->
+              new EventMessage(
+                  // The same for each attempt. The time distinguishes changes after a recovery,
+                  // and the key those of several partitions.
+                  String.join(
+                      "-",
+                      id(change.sequence()),
+                      Long.toHexString(change.time().toEpochMilli()),
+                      Integer.toHexString(change.key().value().hashCode())),
+                  change.key().value(),
+                  EventRecord.of(bucket, rule, change)));
     }
 
     private String id(long sequence) {

@@ -64,13 +64,10 @@ final class LimitedBody<T> implements BodyHandler<Void>, BodySubscriber<Void>, A
     var _ =
         receiver
             .getBody()
-            .whenComplete(
-                (body, failure) -> {
-                  var _ =
-                      failure == null
-                          ? result.complete(body)
-                          : result.completeExceptionally(failure);
-                });
+            .whenComplete((body, failure) -> {
+              var _ =
+                  failure == null ? result.complete(body) : result.completeExceptionally(failure);
+            });
     return this;
   }
 

@@ -78,9 +78,7 @@ public record XmlElement(
 
   public String required(String child) {
     return optional(child)
-        .orElseThrow(
-            () ->
-                S3Error.MALFORMED_XML.because(
-                    "The element " + name + " needs a child " + child + "."));
+        .orElseThrow(() ->
+            S3Error.MALFORMED_XML.because("The element " + name + " needs a child " + child + "."));
   }
 }

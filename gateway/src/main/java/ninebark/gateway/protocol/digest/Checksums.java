@@ -55,12 +55,11 @@ public final class Checksums {
   /** Returns the algorithm with this name, in any case, or throws the error for another name. */
   public static Algorithm named(String name) {
     return byName(name)
-        .orElseThrow(
-            () ->
-                S3Error.INVALID_REQUEST.because(
-                    "Checksum algorithm provided is unsupported. Please try again with any of the"
-                        + " valid types: "
-                        + List.of(Algorithm.values())));
+        .orElseThrow(() ->
+            S3Error.INVALID_REQUEST.because(
+                "Checksum algorithm provided is unsupported. Please try again with any of the"
+                    + " valid types: "
+                    + List.of(Algorithm.values())));
   }
 
   public static int byteCount(Algorithm algorithm) {

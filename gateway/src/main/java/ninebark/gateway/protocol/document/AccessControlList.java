@@ -251,11 +251,10 @@ public record AccessControlList(AccountId owner, List<Grant> grants) {
     return new AccessControlList(
         new AccountId(root.all("Owner").getFirst().required("ID")),
         root.all("AccessControlList").getFirst().all("Grant").stream()
-            .map(
-                grant ->
-                    new Grant(
-                        grantee(grant.all("Grantee").getFirst()),
-                        Permission.valueOf(grant.required("Permission"))))
+            .map(grant ->
+                new Grant(
+                    grantee(grant.all("Grantee").getFirst()),
+                    Permission.valueOf(grant.required("Permission"))))
             .toList());
   }
 
@@ -306,11 +305,9 @@ public record AccessControlList(AccountId owner, List<Grant> grants) {
           .add((GROUPS.contains(grant.grantee()) ? "uri=" : "id=") + grant.grantee());
     }
     var headers = Headers.builder();
-    grantees.forEach(
-        (permission, all) ->
-            headers.add(
-                GRANT_PREFIX + Texts.lowerCase(permission.name()).replace('_', '-'),
-                all.toString()));
+    grantees.forEach((permission, all) ->
+        headers.add(
+            GRANT_PREFIX + Texts.lowerCase(permission.name()).replace('_', '-'), all.toString()));
     return headers.build();
   }
 

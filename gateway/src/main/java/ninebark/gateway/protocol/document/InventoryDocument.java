@@ -96,10 +96,9 @@ public record InventoryDocument(
       return Arrays.stream(values())
           .filter(each -> each.label().equals(label))
           .findFirst()
-          .orElseThrow(
-              () ->
-                  S3Error.NOT_IMPLEMENTED.because(
-                      "The inventory field " + label + " is not implemented."));
+          .orElseThrow(() ->
+              S3Error.NOT_IMPLEMENTED.because(
+                  "The inventory field " + label + " is not implemented."));
     }
   }
 

@@ -258,10 +258,9 @@ public record LifecycleDocument(SmallObjects smallObjects, String xml) {
         noncurrentExpiration,
         noncurrent,
         abort
-            .map(
-                each ->
-                    OptionalInt.of(
-                        positive(each, "DaysAfterInitiation", "AbortIncompleteMultipartUpload")))
+            .map(each ->
+                OptionalInt.of(
+                    positive(each, "DaysAfterInitiation", "AbortIncompleteMultipartUpload")))
             .orElse(OptionalInt.empty()));
   }
 

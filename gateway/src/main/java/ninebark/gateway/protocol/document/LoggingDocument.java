@@ -70,12 +70,11 @@ public record LoggingDocument(Optional<Target> target) {
     }
     SHAPE.check(root);
     return new LoggingDocument(
-        enabled.map(
-            each ->
-                new Target(
-                    each.required("TargetBucket"),
-                    each.required("TargetPrefix"),
-                    each.child(FORMAT).map(LoggingDocument::format).orElse(KeyFormat.SIMPLE))));
+        enabled.map(each ->
+            new Target(
+                each.required("TargetBucket"),
+                each.required("TargetPrefix"),
+                each.child(FORMAT).map(LoggingDocument::format).orElse(KeyFormat.SIMPLE))));
   }
 
   private static boolean hasChildren(XmlElement element) {
@@ -89,11 +88,10 @@ public record LoggingDocument(Optional<Target> target) {
           "The element " + FORMAT + " must contain either SimplePrefix or " + PARTITIONED + ".");
     }
     return partitioned
-        .map(
-            each ->
-                each.optional(DATE_SOURCE).equals(Optional.of("DeliveryTime"))
-                    ? KeyFormat.BY_TIME_OF_DELIVERY
-                    : KeyFormat.BY_DAY_OF_REQUEST)
+        .map(each ->
+            each.optional(DATE_SOURCE).equals(Optional.of("DeliveryTime"))
+                ? KeyFormat.BY_TIME_OF_DELIVERY
+                : KeyFormat.BY_DAY_OF_REQUEST)
         .orElse(KeyFormat.SIMPLE);
   }
 }

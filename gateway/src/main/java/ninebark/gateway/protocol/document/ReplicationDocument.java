@@ -212,11 +212,8 @@ public record ReplicationDocument(List<Rule> rules) {
     var prefix =
         and.flatMap(found -> found.optional("Prefix"))
             .filter(text -> !text.isEmpty())
-            .or(
-                () ->
-                    filter
-                        .flatMap(found -> found.optional("Prefix"))
-                        .filter(text -> !text.isEmpty()))
+            .or(() ->
+                filter.flatMap(found -> found.optional("Prefix")).filter(text -> !text.isEmpty()))
             .or(() -> rule.optional("Prefix"))
             .orElse("");
     return new Rule(

@@ -124,13 +124,12 @@ public sealed interface WebsiteDocument {
     var suffix =
         root.child("IndexDocument")
             .map(each -> each.required("Suffix"))
-            .orElseThrow(
-                () ->
-                    S3Error.invalidArgument(
-                        "A value for IndexDocument Suffix must be provided if"
-                            + " RedirectAllRequestsTo is empty",
-                        "IndexDocument",
-                        "null"));
+            .orElseThrow(() ->
+                S3Error.invalidArgument(
+                    "A value for IndexDocument Suffix must be provided if"
+                        + " RedirectAllRequestsTo is empty",
+                    "IndexDocument",
+                    "null"));
     if (suffix.isBlank() || suffix.indexOf('/') >= 0) {
       throw S3Error.invalidArgument(
           "The IndexDocument Suffix is not well formed", "IndexDocument", suffix);
@@ -206,15 +205,14 @@ public sealed interface WebsiteDocument {
   }
 
   private static Optional<String> protocol(Optional<String> text) {
-    return text.map(
-        protocol -> {
-          if (!protocol.equals("http") && !protocol.equals("https")) {
-            throw S3Error.INVALID_REQUEST.because(
-                "Invalid protocol, protocol can be http or https. If not defined the protocol will"
-                    + " be selected automatically.");
-          }
-          return protocol;
-        });
+    return text.map(protocol -> {
+      if (!protocol.equals("http") && !protocol.equals("https")) {
+        throw S3Error.INVALID_REQUEST.because(
+            "Invalid protocol, protocol can be http or https. If not defined the protocol will"
+                + " be selected automatically.");
+      }
+      return protocol;
+    });
   }
 
   private static String hostName(String text) {

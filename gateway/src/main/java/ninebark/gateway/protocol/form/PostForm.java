@@ -75,11 +75,9 @@ public final class PostForm {
   public static PostForm read(ByteSource body, String contentType) throws IOException {
     var boundary =
         MultipartReader.boundary(contentType)
-            .orElseThrow(
-                () ->
-                    S3Error.PRECONDITION_FAILED.with(
-                        "Condition",
-                        "Bucket POST must be of the enclosure-type multipart/form-data"));
+            .orElseThrow(() ->
+                S3Error.PRECONDITION_FAILED.with(
+                    "Condition", "Bucket POST must be of the enclosure-type multipart/form-data"));
     var reader = new MultipartReader(body, boundary);
     var fields = new LinkedHashMap<String, String>();
     int remaining = MAX_FIELD_BYTES;
@@ -104,9 +102,8 @@ public final class PostForm {
       remaining -= value.length;
       var text =
           PercentCoding.utf8(ByteBuffer.wrap(value))
-              .orElseThrow(
-                  () ->
-                      S3Error.MALFORMED_POST_REQUEST.because("A field of the form is not UTF-8."));
+              .orElseThrow(() ->
+                  S3Error.MALFORMED_POST_REQUEST.because("A field of the form is not UTF-8."));
       if (fields.put(name, text) != null) {
         throw S3Error.invalidArgument("The form contains this field more than once.", name, text);
       }
@@ -173,46 +170,43 @@ public final class PostForm {
   public String required(String spelling) {
     return field(Texts.lowerCase(spelling))
         .filter(value -> !value.isEmpty())
-        .orElseThrow(
-            () ->
-                S3Error.invalidArgument(
-                    "Bucket POST must contain a field named '"
-                        + spelling
-                        + "'.  If it is specified, please check the order of the fields.",
-                    spelling,
-                    ""));
+        .orElseThrow(() ->
+            S3Error.invalidArgument(
+                "Bucket POST must contain a field named '"
+                    + spelling
+                    + "'.  If it is specified, please check the order of the fields.",
+                spelling,
+                ""));
   }
 
   public String key() {
     return field("key")
         .filter(key -> !key.isEmpty())
-        .orElseThrow(
-            () ->
-                S3Error.USER_KEY_MUST_BE_SPECIFIED
-                    .because(
-                        "Bucket POST must contain a field named 'key'.  If it is specified, please"
-                            + " check the order of the fields.")
-                    .with("ArgumentName", "key"));
+        .orElseThrow(() ->
+            S3Error.USER_KEY_MUST_BE_SPECIFIED
+                .because(
+                    "Bucket POST must contain a field named 'key'.  If it is specified, please"
+                        + " check the order of the fields.")
+                .with("ArgumentName", "key"));
   }
 
   /** Returns the fields as the corresponding headers of PutObject. */
   public Headers headers() {
     var headers = Headers.builder();
-    fields.forEach(
-        (name, value) -> {
-          switch (name) {
-            case "acl" -> headers.add("x-amz-acl", HeaderText.toValue(name, value));
-            case "tagging" -> headers.add("x-amz-tagging", tags(value));
-            case "x-amz-checksum-algorithm" ->
-                headers.add("x-amz-sdk-checksum-algorithm", HeaderText.toValue(name, value));
-            default -> {
-              if (HEADERS.contains(name)
-                  || (name.startsWith("x-amz-") && !AUTHENTICATION.contains(name))) {
-                headers.add(name, HeaderText.toValue(name, value));
-              }
-            }
+    fields.forEach((name, value) -> {
+      switch (name) {
+        case "acl" -> headers.add("x-amz-acl", HeaderText.toValue(name, value));
+        case "tagging" -> headers.add("x-amz-tagging", tags(value));
+        case "x-amz-checksum-algorithm" ->
+            headers.add("x-amz-sdk-checksum-algorithm", HeaderText.toValue(name, value));
+        default -> {
+          if (HEADERS.contains(name)
+              || (name.startsWith("x-amz-") && !AUTHENTICATION.contains(name))) {
+            headers.add(name, HeaderText.toValue(name, value));
           }
-        });
+        }
+      }
+    });
     return headers.build();
   }
 

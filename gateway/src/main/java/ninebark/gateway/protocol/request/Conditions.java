@@ -185,12 +185,11 @@ public final class Conditions {
   private static Instant time(String value) {
     return HttpDates.parse(value)
         .or(() -> HttpDates.parseXml(value))
-        .orElseThrow(
-            () ->
-                S3Error.invalidArgument(
-                    "x-amz-if-match-last-modified-time must be a date",
-                    "x-amz-if-match-last-modified-time",
-                    value));
+        .orElseThrow(() ->
+            S3Error.invalidArgument(
+                "x-amz-if-match-last-modified-time must be a date",
+                "x-amz-if-match-last-modified-time",
+                value));
   }
 
   private static long length(String value) {

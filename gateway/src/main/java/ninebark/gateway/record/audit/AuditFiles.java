@@ -139,12 +139,11 @@ public final class AuditFiles implements AutoCloseable {
     var line = new String(read(file, start, end - 1).array(), StandardCharsets.UTF_8);
     return AuditFormat.before(line)
         .map(before -> before.after(line))
-        .orElseThrow(
-            () ->
-                new IOException(
-                    path
-                        + ": the last line is damaged; run 'ninebark check audit', then move the"
-                        + " folder away to begin a new log"));
+        .orElseThrow(() ->
+            new IOException(
+                path
+                    + ": the last line is damaged; run 'ninebark check audit', then move the"
+                    + " folder away to begin a new log"));
   }
 
   /** Returns the position after the last line break before a position; 0 if there is none. */

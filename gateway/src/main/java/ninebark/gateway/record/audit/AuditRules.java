@@ -99,12 +99,11 @@ public final class AuditRules {
     try {
       JSON.readTree(json)
           .properties()
-          .forEach(
-              field -> {
-                if (field.getValue().isString()) {
-                  add(harmless).accept(field.getKey(), field.getValue().asString());
-                }
-              });
+          .forEach(field -> {
+            if (field.getValue().isString()) {
+              add(harmless).accept(field.getKey(), field.getValue().asString());
+            }
+          });
     } catch (JacksonException notJson) {
       // The request was refused for it.
     }

@@ -44,14 +44,13 @@ record PartsCopier(
           int part = number;
           running.acquire();
           parts.add(
-              threads.submit(
-                  () -> {
-                    try {
-                      return existing.containsKey(part) ? existing.get(part) : copy(part);
-                    } finally {
-                      running.release();
-                    }
-                  }));
+              threads.submit(() -> {
+                try {
+                  return existing.containsKey(part) ? existing.get(part) : copy(part);
+                } finally {
+                  running.release();
+                }
+              }));
         }
         return list(parts);
       } catch (ExecutionException failed) {

@@ -105,11 +105,10 @@ public final class SourceStream extends InputStream {
     var _ =
         arrival
             .orTimeout(idleTimeout.toMillis(), TimeUnit.MILLISECONDS)
-            .exceptionally(
-                late -> {
-                  closeQuietly(source);
-                  return null;
-                });
+            .exceptionally(late -> {
+              closeQuietly(source);
+              return null;
+            });
     try {
       return source.read(into, offset, length);
     } finally {

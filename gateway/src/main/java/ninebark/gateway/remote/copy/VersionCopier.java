@@ -168,13 +168,12 @@ public final class VersionCopier {
     object
         .headers()
         .map()
-        .forEach(
-            (name, values) -> {
-              var lower = Texts.lowerCase(name);
-              if (ObjectMetadata.isMetadata(lower)) {
-                headers.add(lower, ascii(lower, String.join(",", values)));
-              }
-            });
+        .forEach((name, values) -> {
+          var lower = Texts.lowerCase(name);
+          if (ObjectMetadata.isMetadata(lower)) {
+            headers.add(lower, ascii(lower, String.join(",", values)));
+          }
+        });
     var tags = tags(from, bucket, version, object);
     if (!tags.isEmpty()) {
       headers.add("x-amz-tagging", tags);
@@ -211,11 +210,10 @@ public final class VersionCopier {
     }
     return store.document(bucket.target(version, "tagging=")).all("TagSet").stream()
         .flatMap(set -> set.all("Tag").stream())
-        .map(
-            tag ->
-                PercentCoding.encode(tag.required("Key"))
-                    + "="
-                    + PercentCoding.encode(tag.required("Value")))
+        .map(tag ->
+            PercentCoding.encode(tag.required("Key"))
+                + "="
+                + PercentCoding.encode(tag.required("Value")))
         .sorted()
         .collect(Collectors.joining("&"));
   }

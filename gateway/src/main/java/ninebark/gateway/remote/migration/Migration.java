@@ -198,11 +198,10 @@ public final class Migration {
               .filter(version -> !key.result().missing().contains(version))
               .forEach(progress::done);
           if (!key.result().isEqual()) {
-            keys.start(
-                () -> {
-                  changes.addAndGet(copy(bucket, key, progress, report));
-                  changes.addAndGet(delete(bucket, key, deletable, report));
-                });
+            keys.start(() -> {
+              changes.addAndGet(copy(bucket, key, progress, report));
+              changes.addAndGet(delete(bucket, key, deletable, report));
+            });
           }
         }
         keys.finish();

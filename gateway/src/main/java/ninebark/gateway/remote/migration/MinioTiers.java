@@ -36,11 +36,10 @@ public final class MinioTiers {
       for (var key = differences.next(); key.isPresent(); key = differences.next()) {
         key.get().result().missing().stream()
             .filter(version -> !LOCAL.contains(version.storageClass()))
-            .forEach(
-                version ->
-                    tiers
-                        .computeIfAbsent(version.storageClass(), _ -> new LongSummaryStatistics())
-                        .accept(version.bytes()));
+            .forEach(version ->
+                tiers
+                    .computeIfAbsent(version.storageClass(), _ -> new LongSummaryStatistics())
+                    .accept(version.bytes()));
         if (tiers.size() > MAX_TIERS) {
           throw new IOException(
               "bucket %s: found more than %d tiers in its listing, expected a few"

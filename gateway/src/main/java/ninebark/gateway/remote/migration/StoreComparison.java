@@ -102,13 +102,12 @@ public final class StoreComparison {
     response
         .headers()
         .map()
-        .forEach(
-            (name, values) -> {
-              var lower = Texts.lowerCase(name);
-              if (ObjectMetadata.isMetadata(lower)) {
-                attributes.put(lower, VersionCopier.ascii(lower, String.join(",", values)));
-              }
-            });
+        .forEach((name, values) -> {
+          var lower = Texts.lowerCase(name);
+          if (ObjectMetadata.isMetadata(lower)) {
+            attributes.put(lower, VersionCopier.ascii(lower, String.join(",", values)));
+          }
+        });
     VersionCopier.lock(response).forEach(attributes::put);
     var tags = VersionCopier.tags(store, bucket, version, response);
     if (!tags.isEmpty()) {

@@ -146,11 +146,10 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
       }
     }
     var ids = new HashSet<String>();
-    byPlace.forEach(
-        (place, pairs) -> {
-          pairs.forEach(pair -> ids.add(pair.id()));
-          sites.compute(place, (_, site) -> site == null ? startSite(pairs) : site.with(pairs));
-        });
+    byPlace.forEach((place, pairs) -> {
+      pairs.forEach(pair -> ids.add(pair.id()));
+      sites.compute(place, (_, site) -> site == null ? startSite(pairs) : site.with(pairs));
+    });
     for (var state : saved) {
       if (!ids.contains(state.id()) && !refused.mayContain(state.id())) {
         state.forget(index);

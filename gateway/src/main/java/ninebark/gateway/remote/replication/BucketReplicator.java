@@ -684,12 +684,11 @@ final class BucketReplicator implements Consumer, RangeRepair.Sender {
     var until = retainedUntil(copy);
     return info.lock()
         .retention()
-        .filter(
-            each ->
-                each.until().isAfter(until)
-                    || (each.until().equals(until)
-                        && each.mode() == Retention.Mode.COMPLIANCE
-                        && !isCompliance(copy)))
+        .filter(each ->
+            each.until().isAfter(until)
+                || (each.until().equals(until)
+                    && each.mode() == Retention.Mode.COMPLIANCE
+                    && !isCompliance(copy)))
         .isPresent();
   }
 
@@ -701,10 +700,8 @@ final class BucketReplicator implements Consumer, RangeRepair.Sender {
     var xml = XmlWriter.document("Retention", 256);
     info.lock()
         .retention()
-        .ifPresent(
-            each ->
-                xml.text("Mode", each.mode().name())
-                    .text("RetainUntilDate", each.until().toString()));
+        .ifPresent(each ->
+            xml.text("Mode", each.mode().name()).text("RetainUntilDate", each.until().toString()));
     var document = xml.close("Retention").bytes();
     var version = ListedVersion.of(info);
     var target = source.copyTarget(version, "retention=");

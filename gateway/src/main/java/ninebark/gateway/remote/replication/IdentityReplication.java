@@ -165,12 +165,11 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
       var others = sent.different().size() - 1;
       return sent.different().entrySet().stream()
           .min(Map.Entry.comparingByKey())
-          .map(
-              first ->
-                  first.getKey().substring(first.getKey().indexOf('/') + 1)
-                      + ": "
-                      + first.getValue()
-                      + (others == 0 ? "" : "; " + others + " more differ"));
+          .map(first ->
+              first.getKey().substring(first.getKey().indexOf('/') + 1)
+                  + ": "
+                  + first.getValue()
+                  + (others == 0 ? "" : "; " + others + " more differ"));
     }
 
     @Override

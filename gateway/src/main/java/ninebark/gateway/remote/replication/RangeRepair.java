@@ -272,12 +272,11 @@ record RangeRepair(
     var failures = new ConcurrentHashMap<VersionName, IOException>();
     try (var threads = new ParallelKeys(sender.parallelCount())) {
       for (var version : kept) {
-        threads.start(
-            () ->
-                attempt(
-                    version.name(),
-                    () -> sender.delete(version.name(), version.cause() == Tombstone.Cause.BYPASS),
-                    failures));
+        threads.start(() ->
+            attempt(
+                version.name(),
+                () -> sender.delete(version.name(), version.cause() == Tombstone.Cause.BYPASS),
+                failures));
       }
       threads.finish();
     }

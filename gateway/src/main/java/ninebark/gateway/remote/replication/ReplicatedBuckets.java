@@ -189,10 +189,9 @@ public final class ReplicatedBuckets {
   List<Rule> rules(Bucket bucket, Predicate<String> isSelected) throws IOException {
     return index.query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION)).stream()
         .map(StoredReplication::of)
-        .flatMap(
-            stored ->
-                stored.elements().stream()
-                    .map(rule -> new Rule(rule, stored.target(destination(rule)))))
+        .flatMap(stored ->
+            stored.elements().stream()
+                .map(rule -> new Rule(rule, stored.target(destination(rule)))))
         .filter(rule -> isSelected.test(rule.target()))
         .collect(Collectors.toCollection(ArrayList::new));
   }

@@ -262,10 +262,9 @@ public final class Replication implements Consumers {
   /** Creates the bucket at a second site again, with its settings, if this site has made it. */
   void restoreBucket(BucketPair pair) throws IOException {
     if (rules(pair.bucket()).rules().stream()
-        .anyMatch(
-            rule ->
-                rule.id().equals(ReplicatedBuckets.REPLICATION_RULE)
-                    && rule.destination().equals(pair.target().arn()))) {
+        .anyMatch(rule ->
+            rule.id().equals(ReplicatedBuckets.REPLICATION_RULE)
+                && rule.destination().equals(pair.target().arn()))) {
       var _ = createBucket(current(pair), pair.target(), true);
     }
   }

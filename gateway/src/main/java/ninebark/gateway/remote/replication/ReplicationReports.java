@@ -131,15 +131,14 @@ public final class ReplicationReports implements Worker.Owner, AutoCloseable {
     targets
         .progress()
         .counts()
-        .forEach(
-            (copy, count) -> {
-              // The saved report had no number for any count that is not resumed yet.
-              count.refused().resume(0);
-              long sum = count.refused().sum();
-              if (sum > 0) {
-                refused.put(copy, sum);
-              }
-            });
+        .forEach((copy, count) -> {
+          // The saved report had no number for any count that is not resumed yet.
+          count.refused().resume(0);
+          long sum = count.refused().sum();
+          if (sum > 0) {
+            refused.put(copy, sum);
+          }
+        });
     var named = new HashSet<List<String>>();
     var failures =
         Stream.of(

@@ -72,11 +72,8 @@ record ReplicationScope(
     return isLeftToFeed(version)
         || version
             .object()
-            .map(
-                info ->
-                    state(info)
-                        .map(State.COMPLETED::equals)
-                        .orElse(ReplicationStatus.isReplica(info)))
+            .map(info ->
+                state(info).map(State.COMPLETED::equals).orElse(ReplicationStatus.isReplica(info)))
             .orElse(true);
   }
 

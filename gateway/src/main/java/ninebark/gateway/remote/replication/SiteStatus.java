@@ -47,15 +47,14 @@ public record SiteStatus(
         .collect(
             Collectors.groupingBy(
                 bucket -> siteOf(bucket.target()), TreeMap::new, Collectors.toList()))
-        .forEach(
-            (site, buckets) ->
-                sites.add(
-                    new SiteStatus(
-                        site,
-                        Direction.OUTGOING,
-                        oldest(buckets.stream().map(Verification::equalAt).toList()),
-                        buckets.stream().mapToLong(each -> each.missingCount(failed)).sum(),
-                        Optional.empty())));
+        .forEach((site, buckets) ->
+            sites.add(
+                new SiteStatus(
+                    site,
+                    Direction.OUTGOING,
+                    oldest(buckets.stream().map(Verification::equalAt).toList()),
+                    buckets.stream().mapToLong(each -> each.missingCount(failed)).sum(),
+                    Optional.empty())));
     for (var arrival : Arrival.all(index)) {
       sites.add(
           new SiteStatus(

@@ -132,10 +132,9 @@ public final class ContentReader implements StripeReader {
         backend
             .query(new Query.ReadSlice(content, offset, remaining, sliceLimit(remaining)))
             .filter(found -> found.end() > offset)
-            .orElseThrow(
-                () ->
-                    new UnreadableException(
-                        "content " + content.contentId() + ": found no part at byte " + offset));
+            .orElseThrow(() ->
+                new UnreadableException(
+                    "content " + content.contentId() + ": found no part at byte " + offset));
     long count = Math.min(remaining, slice.end() - offset);
     sliceReader = Optional.of(open(backend, slice, offset, count));
     offset += count;

@@ -67,15 +67,13 @@ public final class ResumingReader implements StripeReader {
                   new Query.ReadObject(
                       bucket, version.key(), new VersionSelector.Exactly(version.version())))
               .hit()
-              .filter(
-                  found ->
-                      found.info().etag().equals(version.etag())
-                          && found.info().lastModified().equals(version.lastModified()))
+              .filter(found ->
+                  found.info().etag().equals(version.etag())
+                      && found.info().lastModified().equals(version.lastModified()))
               .map(found -> ContentSlice.of(found.content(), offset, end - offset))
-              .filter(
-                  found ->
-                      found.content() instanceof Content.Parts
-                          || !found.equals(first.narrow(offset, end - offset, Integer.MAX_VALUE)))
+              .filter(found ->
+                  found.content() instanceof Content.Parts
+                      || !found.equals(first.narrow(offset, end - offset, Integer.MAX_VALUE)))
               .orElseThrow(() -> failure);
       var previous = reader;
       reader = ContentReader.open(backend, now, offset, end - offset);

@@ -125,12 +125,11 @@ public record StorageClasses(Supplier<Map<String, StorageClass>> source, RemoteC
   public Map<String, StripeKind> longTermKinds() {
     var kinds = new HashMap<String, StripeKind>();
     byName()
-        .forEach(
-            (name, one) -> {
-              if (one instanceof StorageClass.Available) {
-                kinds.put(name, one.longTermKind());
-              }
-            });
+        .forEach((name, one) -> {
+          if (one instanceof StorageClass.Available) {
+            kinds.put(name, one.longTermKind());
+          }
+        });
     return kinds;
   }
 

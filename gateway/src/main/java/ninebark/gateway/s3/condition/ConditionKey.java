@@ -108,23 +108,19 @@ public enum ConditionKey {
   MFA_PRESENT(
       "aws:MultiFactorAuthPresent",
       all(),
-      optional(
-          each ->
-              holder(each)
-                  .flatMap(KeyHolder::token)
-                  .map(token -> Boolean.toString(token.isWithMfa())))),
+      optional(each ->
+          holder(each)
+              .flatMap(KeyHolder::token)
+              .map(token -> Boolean.toString(token.isWithMfa())))),
   MFA_AGE(
       "aws:MultiFactorAuthAge",
       all(),
-      optional(
-          each ->
-              holder(each)
-                  .flatMap(KeyHolder::token)
-                  .filter(KeyHolder.Token::isWithMfa)
-                  .map(
-                      token ->
-                          Long.toString(
-                              Duration.between(token.issued(), each.now()).toSeconds())))),
+      optional(each ->
+          holder(each)
+              .flatMap(KeyHolder::token)
+              .filter(KeyHolder.Token::isWithMfa)
+              .map(token ->
+                  Long.toString(Duration.between(token.issued(), each.now()).toSeconds())))),
   VIA_AWS_SERVICE("aws:ViaAWSService", all(), one(each -> "false")),
 
   // The connection and the time.
@@ -511,11 +507,10 @@ public enum ConditionKey {
 
   /** Returns the grantees in all lines of a header, because the ACL gets them all. */
   private static Values grantees(String name) {
-    return optional(
-        source ->
-            Optional.of(attributes(source).all(name))
-                .filter(lines -> !lines.isEmpty())
-                .map(lines -> String.join(",", lines)));
+    return optional(source ->
+        Optional.of(attributes(source).all(name))
+            .filter(lines -> !lines.isEmpty())
+            .map(lines -> String.join(",", lines)));
   }
 
   /** Returns an attribute of the written object, which a request can set by a header. */
@@ -664,11 +659,10 @@ public enum ConditionKey {
   private static Optional<String> remainingDays(ConditionSource source) {
     return attributes(source)
         .first("x-amz-object-lock-retain-until-date")
-        .map(
-            text ->
-                HttpDates.parseXml(text)
-                    .map(date -> Long.toString(daysBetween(source.now(), date)))
-                    .orElse(text));
+        .map(text ->
+            HttpDates.parseXml(text)
+                .map(date -> Long.toString(daysBetween(source.now(), date)))
+                .orElse(text));
   }
 
   private static long daysBetween(Instant from, Instant to) {

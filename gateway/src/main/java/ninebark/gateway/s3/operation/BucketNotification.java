@@ -31,11 +31,10 @@ record BucketNotification(Backend backend) {
         backend
             .documents()
             .text(request.bucket(), NotificationDocument.KIND.name())
-            .orElseGet(
-                () ->
-                    XmlWriter.document(NotificationDocument.ROOT, 256)
-                        .close(NotificationDocument.ROOT)
-                        .string()),
+            .orElseGet(() ->
+                XmlWriter.document(NotificationDocument.ROOT, 256)
+                    .close(NotificationDocument.ROOT)
+                    .string()),
         BucketSettings.XML,
         Headers.EMPTY);
   }

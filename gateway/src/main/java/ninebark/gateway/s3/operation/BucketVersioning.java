@@ -97,10 +97,9 @@ record BucketVersioning(Backend backend) {
     var status =
         document
             .optional("Status")
-            .orElseThrow(
-                () ->
-                    S3Error.ILLEGAL_VERSIONING_CONFIGURATION.because(
-                        "The Versioning element must be specified"));
+            .orElseThrow(() ->
+                S3Error.ILLEGAL_VERSIONING_CONFIGURATION.because(
+                    "The Versioning element must be specified"));
     return switch (status) {
       case "Enabled" -> Versioning.ENABLED;
       case "Suspended" -> Versioning.SUSPENDED;

@@ -200,25 +200,23 @@ record CompleteMultipartUpload(Backend backend) implements Operation {
         throw invalidPart(upload.id(), each.number(), each.etag().value());
       }
       each.checksums()
-          .forEach(
-              (algorithm, value) -> {
-                var storedChecksum = Checksums.find(algorithm, part.get().checksums());
-                if (storedChecksum.isEmpty() || !storedChecksum.get().equals(value)) {
-                  throw invalidPart(upload.id(), each.number(), each.etag().value());
-                }
-              });
+          .forEach((algorithm, value) -> {
+            var storedChecksum = Checksums.find(algorithm, part.get().checksums());
+            if (storedChecksum.isEmpty() || !storedChecksum.get().equals(value)) {
+              throw invalidPart(upload.id(), each.number(), each.etag().value());
+            }
+          });
       upload
           .checksum()
           .filter(checksum -> checksum.kind() == Checksum.Kind.COMPOSITE)
           .filter(checksum -> !each.checksums().containsKey(checksum.algorithm()))
-          .ifPresent(
-              checksum -> {
-                throw S3Error.INVALID_REQUEST.because(
-                    ("The upload was created using a %s checksum. The complete"
-                            + " request must include the checksum for each part. It was"
-                            + " missing for part %s in the request.")
-                        .formatted(Texts.lowerCase(checksum.algorithm().name()), each.number()));
-              });
+          .ifPresent(checksum -> {
+            throw S3Error.INVALID_REQUEST.because(
+                ("The upload was created using a %s checksum. The complete"
+                        + " request must include the checksum for each part. It was"
+                        + " missing for part %s in the request.")
+                    .formatted(Texts.lowerCase(checksum.algorithm().name()), each.number()));
+          });
       selected.add(part.get());
     }
     for (int i = 0; i < selected.size() - 1; i++) {
@@ -236,9 +234,8 @@ record CompleteMultipartUpload(Backend backend) implements Operation {
         upload
             .checksum()
             .map(checksum -> Checksums.combineParts(checksum.algorithm(), checksum.kind(), parts))
-            .orElseGet(
-                () ->
-                    Checksums.combineParts(Algorithm.CRC64NVME, Checksum.Kind.FULL_OBJECT, parts));
+            .orElseGet(() ->
+                Checksums.combineParts(Algorithm.CRC64NVME, Checksum.Kind.FULL_OBJECT, parts));
     var type = request.headers().first("x-amz-checksum-type");
     if (type.isPresent()
         && upload.checksum().isPresent()

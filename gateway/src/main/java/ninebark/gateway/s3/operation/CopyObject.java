@@ -251,11 +251,10 @@ record CopyObject(Backend backend) implements Operation {
   /** Returns the source's checksums that are valid for the copy: all, or only the requested one. */
   private static List<Checksum> checksums(CopyRequest copy, ObjectInfo source) {
     return source.checksums().stream()
-        .filter(
-            each ->
-                copy.algorithm().isEmpty()
-                    || (copy.algorithm().get() == each.algorithm()
-                        && each.kind() == Checksum.Kind.FULL_OBJECT))
+        .filter(each ->
+            copy.algorithm().isEmpty()
+                || (copy.algorithm().get() == each.algorithm()
+                    && each.kind() == Checksum.Kind.FULL_OBJECT))
         .toList();
   }
 

@@ -253,10 +253,9 @@ record CreateBucket(Backend backend) implements Operation {
 
   private static ObjectOwnership ownership(String label) {
     return ObjectOwnership.ofLabel(label)
-        .orElseThrow(
-            () ->
-                S3Error.invalidArgument(
-                    "Invalid " + OWNERSHIP_HEADER + " header: " + label, OWNERSHIP_HEADER, label));
+        .orElseThrow(() ->
+            S3Error.invalidArgument(
+                "Invalid " + OWNERSHIP_HEADER + " header: " + label, OWNERSHIP_HEADER, label));
   }
 
   private static S3Response created(Bucket bucket) {

@@ -67,11 +67,10 @@ record CreateMultipartUpload(Backend backend) implements Operation {
             .text("Key", request.key().value())
             .text("UploadId", upload.id().value());
         var headers = Headers.builder();
-        checksumChoice.ifPresent(
-            each -> {
-              headers.add("x-amz-checksum-algorithm", each.algorithm().name());
-              headers.add("x-amz-checksum-type", each.kind().name());
-            });
+        checksumChoice.ifPresent(each -> {
+          headers.add("x-amz-checksum-algorithm", each.algorithm().name());
+          headers.add("x-amz-checksum-type", each.kind().name());
+        });
         encryption.addTo(headers);
         lifecycle.addAbort(headers, upload.initiated());
         yield S3Response.xml(xml.close("InitiateMultipartUploadResult"), headers.build());

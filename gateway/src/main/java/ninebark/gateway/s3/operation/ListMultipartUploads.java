@@ -70,11 +70,10 @@ record ListMultipartUploads(Backend backend) implements Operation {
           .text("Initiated", HttpDates.xml(upload.initiated()));
       upload
           .checksum()
-          .ifPresent(
-              checksum -> {
-                xml.text("ChecksumAlgorithm", checksum.algorithm().name());
-                xml.text("ChecksumType", checksum.kind().name());
-              });
+          .ifPresent(checksum -> {
+            xml.text("ChecksumAlgorithm", checksum.algorithm().name());
+            xml.text("ChecksumType", checksum.kind().name());
+          });
       xml.close("Upload");
     }
     for (var commonPrefix : page.commonPrefixes()) {

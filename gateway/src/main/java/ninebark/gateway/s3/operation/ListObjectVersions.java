@@ -44,11 +44,10 @@ record ListObjectVersions(Backend backend) implements Operation {
         .text("VersionIdMarker", versionMarker);
     listing
         .resumeAfter()
-        .ifPresent(
-            next -> {
-              xml.text("NextKeyMarker", encoding.encode(next.key()));
-              next.version().ifPresent(id -> xml.text("NextVersionIdMarker", id.text()));
-            });
+        .ifPresent(next -> {
+          xml.text("NextKeyMarker", encoding.encode(next.key()));
+          next.version().ifPresent(id -> xml.text("NextVersionIdMarker", id.text()));
+        });
     xml.text("MaxKeys", limit);
     if (!delimiter.isEmpty()) {
       xml.text("Delimiter", encoding.encode(delimiter));
@@ -81,10 +80,9 @@ record ListObjectVersions(Backend backend) implements Operation {
     }
     var version =
         VersionId.parse(versionMarker)
-            .orElseThrow(
-                () ->
-                    S3Error.invalidArgument(
-                        "Invalid version id specified", "version-id-marker", versionMarker));
+            .orElseThrow(() ->
+                S3Error.invalidArgument(
+                    "Invalid version id specified", "version-id-marker", versionMarker));
     return Optional.of(new Position(keyMarker, Optional.of(version)));
   }
 

@@ -37,11 +37,10 @@ record ListParts(Backend backend) implements Operation {
         .text("IsTruncated", listed.isTruncated());
     upload
         .checksum()
-        .ifPresent(
-            checksum -> {
-              xml.text("ChecksumAlgorithm", checksum.algorithm().name());
-              xml.text("ChecksumType", checksum.kind().name());
-            });
+        .ifPresent(checksum -> {
+          xml.text("ChecksumAlgorithm", checksum.algorithm().name());
+          xml.text("ChecksumType", checksum.kind().name());
+        });
     for (var part : page) {
       xml.open("Part")
           .text("PartNumber", part.number())

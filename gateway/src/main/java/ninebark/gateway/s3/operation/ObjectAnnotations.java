@@ -254,11 +254,10 @@ record ObjectAnnotations(Backend backend) {
             .headers()
             .first(IF_MATCH)
             .map(String::strip)
-            .<Precondition>map(
-                text ->
-                    text.equals("*")
-                        ? new Precondition.Present()
-                        : new Precondition.Matches(Conditions.etag(text, IF_MATCH)))
+            .<Precondition>map(text ->
+                text.equals("*")
+                    ? new Precondition.Present()
+                    : new Precondition.Matches(Conditions.etag(text, IF_MATCH)))
             .orElse(Precondition.NONE);
     backend.authorizer().authorizeCondition(request, precondition);
     return precondition;

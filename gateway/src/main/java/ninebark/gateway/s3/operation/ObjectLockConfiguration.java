@@ -23,22 +23,20 @@ record ObjectLockConfiguration(Backend backend) {
     var lock =
         bucket
             .lock()
-            .orElseThrow(
-                () ->
-                    S3Error.OBJECT_LOCK_CONFIGURATION_NOT_FOUND.with(
-                        "BucketName", bucket.name().value()));
+            .orElseThrow(() ->
+                S3Error.OBJECT_LOCK_CONFIGURATION_NOT_FOUND.with(
+                    "BucketName", bucket.name().value()));
     var xml = XmlWriter.document("ObjectLockConfiguration", 384);
     xml.text("ObjectLockEnabled", "Enabled");
     lock.defaultRetention()
-        .ifPresent(
-            retention -> {
-              xml.open("Rule").open("DefaultRetention").text("Mode", retention.mode().name());
-              switch (retention.period()) {
-                case Period.Days(int count) -> xml.text("Days", count);
-                case Period.Years(int count) -> xml.text("Years", count);
-              }
-              xml.close("DefaultRetention").close("Rule");
-            });
+        .ifPresent(retention -> {
+          xml.open("Rule").open("DefaultRetention").text("Mode", retention.mode().name());
+          switch (retention.period()) {
+            case Period.Days(int count) -> xml.text("Days", count);
+            case Period.Years(int count) -> xml.text("Years", count);
+          }
+          xml.close("DefaultRetention").close("Rule");
+        });
     return S3Response.xml(xml.close("ObjectLockConfiguration"));
   }
 

@@ -31,10 +31,9 @@ record Preflight(Backend backend) implements Operation {
         request
             .headers()
             .first(CorsHeaders.ORIGIN)
-            .orElseThrow(
-                () ->
-                    S3Error.BAD_REQUEST.because(
-                        "Insufficient information. Origin request header needed."));
+            .orElseThrow(() ->
+                S3Error.BAD_REQUEST.because(
+                    "Insufficient information. Origin request header needed."));
     var method = request.headers().first(CorsHeaders.REQUESTED_METHOD).orElse("");
     if (!CorsDocument.METHODS.contains(method)) {
       throw S3Error.BAD_REQUEST.because(
@@ -46,14 +45,13 @@ record Preflight(Backend backend) implements Operation {
             : Optional.<CorsDocument>empty();
     var document =
         own.or(() -> CorsDocument.byDefault(backend.minioCompatibility().corsOrigins(), origin))
-            .orElseThrow(
-                () ->
-                    forbidden(
-                        request.existingBucket().isEmpty()
-                            ? "CORSResponse: Bucket not found"
-                            : "CORSResponse: CORS is not enabled for this bucket.",
-                        method,
-                        request));
+            .orElseThrow(() ->
+                forbidden(
+                    request.existingBucket().isEmpty()
+                        ? "CORSResponse: Bucket not found"
+                        : "CORSResponse: CORS is not enabled for this bucket.",
+                    method,
+                    request));
     var requested = CorsHeaders.requestedHeaders(request.headers());
     var rule =
         document

@@ -173,15 +173,14 @@ final class RenameObject implements Operation {
     var byDefault = request.bucket().lock().flatMap(LockSettings::defaultRetention);
     return new ObjectLock(
         lock.retention()
-            .filter(
-                retention -> {
-                  int days =
-                      byDefault
-                          .filter(each -> each.mode() == retention.mode())
-                          .map(each -> each.period().days())
-                          .orElse(0);
-                  return retention.until().isAfter(request.now().plus(Duration.ofDays(days)));
-                }),
+            .filter(retention -> {
+              int days =
+                  byDefault
+                      .filter(each -> each.mode() == retention.mode())
+                      .map(each -> each.period().days())
+                      .orElse(0);
+              return retention.until().isAfter(request.now().plus(Duration.ofDays(days)));
+            }),
         lock.legalHold());
   }
 
@@ -240,11 +239,9 @@ final class RenameObject implements Operation {
     return request
         .headers()
         .first(header)
-        .map(
-            text ->
-                HttpDates.parse(text)
-                    .orElseThrow(
-                        () -> S3Error.invalidArgument("The date is not valid", header, text)));
+        .map(text ->
+            HttpDates.parse(text)
+                .orElseThrow(() -> S3Error.invalidArgument("The date is not valid", header, text)));
   }
 
   /**

@@ -100,11 +100,10 @@ record RestoreObject(Backend backend) implements Operation {
         backend
             .storageClasses()
             .archive(info)
-            .orElseThrow(
-                () ->
-                    S3Error.INVALID_OBJECT_STATE
-                        .because("Restore is not allowed for the object's current storage class")
-                        .with("StorageClass", info.storageClass()));
+            .orElseThrow(() ->
+                S3Error.INVALID_OBJECT_STATE
+                    .because("Restore is not allowed for the object's current storage class")
+                    .with("StorageClass", info.storageClass()));
     boolean permanently = info.storageClass().equals(AccessTier.STORAGE_CLASS);
     if (permanently && restoreRequest.days().isPresent()) {
       throw S3Error.invalidArgument(
@@ -116,12 +115,11 @@ record RestoreObject(Backend backend) implements Operation {
     }
     var delay =
         delay(archive, restoreRequest.tier())
-            .orElseThrow(
-                () ->
-                    S3Error.invalidArgument(
-                        "Retrieval option is not supported by this storage class",
-                        "Tier",
-                        restoreRequest.tier()));
+            .orElseThrow(() ->
+                S3Error.invalidArgument(
+                    "Retrieval option is not supported by this storage class",
+                    "Tier",
+                    restoreRequest.tier()));
     var command =
         new Command.RestoreObject(
             request.bucket().id(),

@@ -42,12 +42,11 @@ record StoreVersions(Backend backend) implements Operation {
     var writer = new VersionReceiver(backend, request, body);
     // A record is authorized before its bytes arrive, and small ones are committed only at the end.
     var begun = new ArrayList<ReplicationRecord>();
-    request.requireWhileRunning(
-        renewed -> {
-          for (var each : begun) {
-            new ReplicationCheck(backend, renewed).acceptAgain(each);
-          }
-        });
+    request.requireWhileRunning(renewed -> {
+      for (var each : begun) {
+        new ReplicationCheck(backend, renewed).acceptAgain(each);
+      }
+    });
     for (var each : records.all()) {
       try {
         begun.add(each);

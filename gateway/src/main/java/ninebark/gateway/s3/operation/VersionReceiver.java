@@ -248,10 +248,8 @@ final class VersionReceiver {
         found instanceof Query.Lookup.DeleteMarker<ObjectInfo>(_, var time)
             ? Optional.of(time)
             : found.hit().map(ObjectInfo::lastModified);
-    return here.filter(
-            time ->
-                !name.id().equals(VersionId.NULL)
-                    || time.toEpochMilli() >= lastModified.toEpochMilli())
+    return here.filter(time ->
+            !name.id().equals(VersionId.NULL) || time.toEpochMilli() >= lastModified.toEpochMilli())
         .isPresent();
   }
 
@@ -424,10 +422,9 @@ final class VersionReceiver {
     return backend
         .query(new Query.ListParts(bucket.id(), upload.key(), upload.id(), part.number() - 1, 1))
         .stream()
-        .anyMatch(
-            here ->
-                here.number() == part.number()
-                    && new Body(here.etag(), here.length(), here.checksums()).equals(part.body()));
+        .anyMatch(here ->
+            here.number() == part.number()
+                && new Body(here.etag(), here.length(), here.checksums()).equals(part.body()));
   }
 
   private RequestedVersion requested(VersionName name) {
@@ -448,9 +445,8 @@ final class VersionReceiver {
     return requested(name)
         .found(backend.query(read))
         .map(Query.Annotation::info)
-        .filter(
-            here ->
-                new Body(here.etag(), here.length(), here.checksums()).equals(annotation.body()))
+        .filter(here ->
+            new Body(here.etag(), here.length(), here.checksums()).equals(annotation.body()))
         .isPresent();
   }
 

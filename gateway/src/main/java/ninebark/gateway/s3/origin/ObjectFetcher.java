@@ -97,10 +97,8 @@ public final class ObjectFetcher implements AutoCloseable {
       var _ = start(new Name(bucket, key), () -> large.release(account, 1));
     }
     var client = origins.client(bucket);
-    return client.map(
-        origin ->
-            new RemoteObject(
-                info, (offset, length) -> origin.read(key, info.etag(), offset, length)));
+    return client.map(origin ->
+        new RemoteObject(info, (offset, length) -> origin.read(key, info.etag(), offset, length)));
   }
 
   /**
@@ -136,15 +134,14 @@ public final class ObjectFetcher implements AutoCloseable {
       onEnd.run();
       return other.get();
     }
-    threads.execute(
-        () -> {
-          try {
-            task.run();
-          } finally {
-            running.remove(name);
-            onEnd.run();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        task.run();
+      } finally {
+        running.remove(name);
+        onEnd.run();
+      }
+    });
     return task;
   }
 

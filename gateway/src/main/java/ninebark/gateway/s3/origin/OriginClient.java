@@ -185,12 +185,11 @@ final class OriginClient {
     }
     var listed = entry.flatMap(found -> HttpDates.parseXml(found.required("LastModified")));
     return open(key)
-        .map(
-            opened ->
-                new Opened(
-                    listed.map(opened.attributes()::withExactTime).orElse(opened.attributes()),
-                    opened.body(),
-                    opened.response()));
+        .map(opened ->
+            new Opened(
+                listed.map(opened.attributes()::withExactTime).orElse(opened.attributes()),
+                opened.body(),
+                opened.response()));
   }
 
   /**
@@ -216,9 +215,8 @@ final class OriginClient {
     // The first key with this prefix is the key itself, if it exists.
     return document(target).all("Contents").stream()
         .findFirst()
-        .filter(
-            first ->
-                PercentCoding.decodeQuery(first.required("Key")).equals(Optional.of(key.value())));
+        .filter(first ->
+            PercentCoding.decodeQuery(first.required("Key")).equals(Optional.of(key.value())));
   }
 
   /**
@@ -359,13 +357,12 @@ final class OriginClient {
       var all = Headers.builder();
       connection
           .getHeaderFields()
-          .forEach(
-              (name, values) -> {
-                // The status line has no name.
-                if (name != null) {
-                  values.forEach(value -> all.add(Texts.lowerCase(name), value));
-                }
-              });
+          .forEach((name, values) -> {
+            // The status line has no name.
+            if (name != null) {
+              values.forEach(value -> all.add(Texts.lowerCase(name), value));
+            }
+          });
       this.headers = all.build();
     }
 

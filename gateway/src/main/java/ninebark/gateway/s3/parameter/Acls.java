@@ -137,9 +137,8 @@ public record Acls(Backend backend) {
    * @throws S3Exception {@code InvalidArgument}
    */
   public void validate(AccessControlList acl) {
-    acl.validate(
-        id ->
-            backend.accounts().named(id).map(found -> found.id().value().equals(id)).orElse(false));
+    acl.validate(id ->
+        backend.accounts().named(id).map(found -> found.id().value().equals(id)).orElse(false));
   }
 
   /**

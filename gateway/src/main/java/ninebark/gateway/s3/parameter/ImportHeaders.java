@@ -57,10 +57,9 @@ public record ImportHeaders(ImportedVersion version, Optional<ETag> etag) {
     }
     var lastModified =
         HttpDates.parseXml(time.get())
-            .orElseThrow(
-                () ->
-                    S3Error.invalidArgument(
-                        "The time must be in ISO 8601 format", LAST_MODIFIED, time.get()));
+            .orElseThrow(() ->
+                S3Error.invalidArgument(
+                    "The time must be in ISO 8601 format", LAST_MODIFIED, time.get()));
     var version = new ImportedVersion(id(request, id.orElse("null")), lastModified, isReplica);
     authorizeReplacement(request, backend, version);
     return Optional.of(new ImportHeaders(version, etag.map(ImportHeaders::etag)));

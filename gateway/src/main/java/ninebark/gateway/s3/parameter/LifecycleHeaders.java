@@ -34,25 +34,23 @@ public record LifecycleHeaders(
       Headers.Builder response, Instant created, long length, List<Tag> tags) {
     evaluator
         .flatMap(rules -> rules.expiration(key, created, length, tags, day))
-        .ifPresent(
-            due ->
-                response.add(
-                    "x-amz-expiration",
-                    "expiry-date=\""
-                        + HttpDates.http(due.at())
-                        + "\", rule-id=\""
-                        + PercentCoding.encode(due.rule())
-                        + "\""));
+        .ifPresent(due ->
+            response.add(
+                "x-amz-expiration",
+                "expiry-date=\""
+                    + HttpDates.http(due.at())
+                    + "\", rule-id=\""
+                    + PercentCoding.encode(due.rule())
+                    + "\""));
   }
 
   /** Adds the time at which an incomplete upload is aborted, and the rule. */
   public void addAbort(Headers.Builder response, Instant initiated) {
     evaluator
         .flatMap(rules -> rules.abort(key, initiated, day))
-        .ifPresent(
-            due -> {
-              response.add("x-amz-abort-date", HttpDates.http(due.at()));
-              response.add("x-amz-abort-rule-id", PercentCoding.encode(due.rule()));
-            });
+        .ifPresent(due -> {
+          response.add("x-amz-abort-date", HttpDates.http(due.at()));
+          response.add("x-amz-abort-rule-id", PercentCoding.encode(due.rule()));
+        });
   }
 }

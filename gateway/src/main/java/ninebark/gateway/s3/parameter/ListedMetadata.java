@@ -31,9 +31,8 @@ public record ListedMetadata(Backend backend, S3Request request, boolean isReque
         request
             .origin()
             .signature()
-            .filter(
-                signature ->
-                    signature.isLegacy() && signature.place() == RequestOrigin.SignaturePlace.QUERY)
+            .filter(signature ->
+                signature.isLegacy() && signature.place() == RequestOrigin.SignaturePlace.QUERY)
             .isPresent();
     return new ListedMetadata(
         backend,

@@ -137,12 +137,9 @@ public final class LockHeaders {
   public static Instant retainUntilDate(String text, String argument, S3Request request) {
     var moment =
         HttpDates.parseXml(text)
-            .orElseThrow(
-                () ->
-                    S3Error.invalidArgument(
-                        "The retain until date must be provided in ISO 8601 format",
-                        argument,
-                        text));
+            .orElseThrow(() ->
+                S3Error.invalidArgument(
+                    "The retain until date must be provided in ISO 8601 format", argument, text));
     boolean isCopy =
         ReplicationHeader.isFromSite(request.headers())
             || request.headers().has(MigrationHeader.NAME);
@@ -154,11 +151,10 @@ public final class LockHeaders {
 
   public static void addTo(Headers.Builder response, ObjectLock lock) {
     lock.retention()
-        .ifPresent(
-            retention -> {
-              response.add(MODE, retention.mode().name());
-              response.add(UNTIL, HttpDates.xmlMillis(retention.until()));
-            });
+        .ifPresent(retention -> {
+          response.add(MODE, retention.mode().name());
+          response.add(UNTIL, HttpDates.xmlMillis(retention.until()));
+        });
     if (lock.legalHold()) {
       response.add(HOLD, "ON");
     }

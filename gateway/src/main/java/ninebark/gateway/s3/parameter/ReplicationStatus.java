@@ -73,8 +73,7 @@ public final class ReplicationStatus {
     return backend
         .query(new Query.ListChanges(feed.partition(), feed.bucket().id(), cursor, 1))
         .stream()
-        .allMatch(
-            oldest ->
-                oldest.sequence() > cursor + 1 || !object.lastModified().isBefore(oldest.time()));
+        .allMatch(oldest ->
+            oldest.sequence() > cursor + 1 || !object.lastModified().isBefore(oldest.time()));
   }
 }

@@ -49,12 +49,9 @@ public final class RequestedUpload {
 
   public static int partNumber(S3Request request) {
     return NumberParameter.number(request.query(), "partNumber", 1, PartInfo.MAX_NUMBER)
-        .orElseThrow(
-            () ->
-                S3Error.invalidArgument(
-                    "Part number must be an integer between 1 and 10000, inclusive",
-                    "partNumber",
-                    ""));
+        .orElseThrow(() ->
+            S3Error.invalidArgument(
+                "Part number must be an integer between 1 and 10000, inclusive", "partNumber", ""));
   }
 
   public static S3Exception noSuchUpload(String id) {

@@ -150,13 +150,12 @@ public record ReplicatedSettings(
 
   private static String text(LockSettings lock) {
     return lock.defaultRetention()
-        .map(
-            retention ->
-                retention.mode()
-                    + switch (retention.period()) {
-                      case Period.Days(int count) -> " days " + count;
-                      case Period.Years(int count) -> " years " + count;
-                    })
+        .map(retention ->
+            retention.mode()
+                + switch (retention.period()) {
+                  case Period.Days(int count) -> " days " + count;
+                  case Period.Years(int count) -> " years " + count;
+                })
         .orElse(NONE);
   }
 

@@ -113,12 +113,11 @@ public record TargetComparison(
     boolean isReplicated =
         rules.stream()
             .flatMap(document -> document.rules().stream())
-            .anyMatch(
-                rule ->
-                    rule.isEnabled()
-                        && sites.contains(rule.destination())
-                        && rule.copiesDeletions()
-                        && key.startsWith(rule.prefix()));
+            .anyMatch(rule ->
+                rule.isEnabled()
+                    && sites.contains(rule.destination())
+                    && rule.copiesDeletions()
+                    && key.startsWith(rule.prefix()));
     return isReplicated ? Answer.DELETED : Answer.MISSING;
   }
 

@@ -92,15 +92,14 @@ public final class ChangeWatches implements AutoCloseable {
       var text = new StringBuilder(Long.toHexString(bucket.value()));
       changes
           .sequences()
-          .forEach(
-              (partition, sequence) -> {
-                text.append(SEPARATOR);
-                // Most stores have one partition.
-                if (partition > 0) {
-                  text.append(Long.toHexString(partition)).append(OF);
-                }
-                text.append(Long.toHexString(sequence));
-              });
+          .forEach((partition, sequence) -> {
+            text.append(SEPARATOR);
+            // Most stores have one partition.
+            if (partition > 0) {
+              text.append(Long.toHexString(partition)).append(OF);
+            }
+            text.append(Long.toHexString(sequence));
+          });
       return text.toString();
     }
   }

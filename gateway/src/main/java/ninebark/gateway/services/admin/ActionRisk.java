@@ -226,9 +226,8 @@ public record ActionRisk(String action, Reach reach, String worst) {
       var resources = anyIdentity(text);
       for (var risk : ALL) {
         if (resources.stream()
-            .map(
-                resource ->
-                    widest.evaluate(Caller.ANONYMOUS, risk.action, resource, _ -> List.of()))
+            .map(resource ->
+                widest.evaluate(Caller.ANONYMOUS, risk.action, resource, _ -> List.of()))
             .anyMatch(Policy.Decision.Allowed.class::isInstance)) {
           granted.add(risk.action);
         }

@@ -265,20 +265,19 @@ public final class AdminServer implements HttpService {
       Exchange exchange, AdminEndpoint endpoint, AuditedCall call, String requestId, int status) {
     boolean isSecret = endpoint.action() == AdminAction.EXPORT_IDENTITIES;
     return AuditRules.decision(endpoint.isPost() || isSecret, status, call.error())
-        .map(
-            decision ->
-                AuditEvent.of(
-                    exchange,
-                    requestId,
-                    call.principal(),
-                    AdminAuthorizer.SERVICE + ":" + exchange.target().path().substring(1),
-                    "",
-                    // Endpoints get secrets in the body only.
-                    AuditRules.all(
-                        QueryParameters.parse(exchange.target().query(), MAX_QUERY_PARAMETERS)),
-                    decision,
-                    status,
-                    call.error()));
+        .map(decision ->
+            AuditEvent.of(
+                exchange,
+                requestId,
+                call.principal(),
+                AdminAuthorizer.SERVICE + ":" + exchange.target().path().substring(1),
+                "",
+                // Endpoints get secrets in the body only.
+                AuditRules.all(
+                    QueryParameters.parse(exchange.target().query(), MAX_QUERY_PARAMETERS)),
+                decision,
+                status,
+                call.error()));
   }
 
   private static AdminEndpoint.Response response(

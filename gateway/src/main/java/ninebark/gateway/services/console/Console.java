@@ -388,21 +388,20 @@ public final class Console implements HttpService {
   private void audit(
       Exchange exchange, Principal principal, String name, int status, String error) {
     AuditRules.decision(true, status, error)
-        .ifPresent(
-            decision ->
-                gateway
-                    .audit()
-                    .add(
-                        AuditEvent.of(
-                            exchange,
-                            "",
-                            principal,
-                            AdminAuthorizer.SERVICE + ":console-login",
-                            "",
-                            Map.of("name", name.substring(0, Math.min(name.length(), 100))),
-                            decision,
-                            status,
-                            error)));
+        .ifPresent(decision ->
+            gateway
+                .audit()
+                .add(
+                    AuditEvent.of(
+                        exchange,
+                        "",
+                        principal,
+                        AdminAuthorizer.SERVICE + ":console-login",
+                        "",
+                        Map.of("name", name.substring(0, Math.min(name.length(), 100))),
+                        decision,
+                        status,
+                        error)));
   }
 
   /** Returns the person, if the access key of the login still exists. */
@@ -677,12 +676,11 @@ public final class Console implements HttpService {
     }
     headers
         .first("content-type")
-        .ifPresent(
-            type ->
-                safe.add(
-                    "content-type",
-                    // Without a body there is nothing to run, and the page shows the type.
-                    isHead || isHarmless(type) ? type : "application/octet-stream"));
+        .ifPresent(type ->
+            safe.add(
+                "content-type",
+                // Without a body there is nothing to run, and the page shows the type.
+                isHead || isHarmless(type) ? type : "application/octet-stream"));
     return safe.build();
   }
 

@@ -90,16 +90,15 @@ final class ConsoleFiles {
     for (var name : NAMES) {
       add(name, read(name), all);
     }
-    LIBRARIES.forEach(
-        (name, resource) -> {
-          // Browsers resolve names of packages only with a map, which would be an inline script.
-          var text = new String(read(resource), StandardCharsets.UTF_8);
-          add(
-              name,
-              text.replace("from\"preact\"", "from\"./preact-core.js\"")
-                  .getBytes(StandardCharsets.UTF_8),
-              all);
-        });
+    LIBRARIES.forEach((name, resource) -> {
+      // Browsers resolve names of packages only with a map, which would be an inline script.
+      var text = new String(read(resource), StandardCharsets.UTF_8);
+      add(
+          name,
+          text.replace("from\"preact\"", "from\"./preact-core.js\"")
+              .getBytes(StandardCharsets.UTF_8),
+          all);
+    });
     var hash = Sha256.hex(all.toByteArray()).substring(0, 16);
     var html = new String(read("index.html"), StandardCharsets.UTF_8);
     page = file("index.html", html.replace("HASH", hash).getBytes(StandardCharsets.UTF_8));

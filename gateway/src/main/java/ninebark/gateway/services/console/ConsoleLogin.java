@@ -123,16 +123,9 @@ record ConsoleLogin(
                 "POST",
                 new Target("/", ""),
                 signer
-                    .map(
-                        one ->
-                            one.sign(
-                                    "POST",
-                                    "/",
-                                    QueryParameters.NONE,
-                                    headers,
-                                    Sha256.hex(body),
-                                    now)
-                                .headers())
+                    .map(one ->
+                        one.sign("POST", "/", QueryParameters.NONE, headers, Sha256.hex(body), now)
+                            .headers())
                     .orElse(headers),
                 body,
                 Console.origin(exchange),

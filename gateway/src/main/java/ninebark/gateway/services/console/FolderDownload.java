@@ -104,12 +104,11 @@ final class FolderDownload {
   /** Returns a path that cannot leave its directory. Different names get different paths. */
   private static String safePath(String name) {
     return Arrays.stream(name.split("/", -1))
-        .map(
-            part ->
-                Texts.replace(
-                    part,
-                    UNSAFE,
-                    found -> "%%%02X".formatted((int) found.charAt(0)) + found.substring(1)))
+        .map(part ->
+            Texts.replace(
+                part,
+                UNSAFE,
+                found -> "%%%02X".formatted((int) found.charAt(0)) + found.substring(1)))
         .map(part -> part.isEmpty() ? "%2F" : part)
         .collect(Collectors.joining("/"));
   }

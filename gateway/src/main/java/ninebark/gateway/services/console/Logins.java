@@ -91,10 +91,9 @@ final class Logins {
                 address(withoutTicket(exchange.target())),
                 clock.instant())
             .filter(_ -> exchange.method().equals("GET"))
-            .orElseThrow(
-                () ->
-                    S3Error.EXPIRED_TOKEN.because(
-                        "This address has expired. Please start the download in the console.")));
+            .orElseThrow(() ->
+                S3Error.EXPIRED_TOKEN.because(
+                    "This address has expired. Please start the download in the console.")));
   }
 
   /** Returns the query with which a target can be read without the header. */

@@ -36,10 +36,9 @@ record ProviderLogin(CodeLogin provider, ConsoleSessions sessions, Exchange exch
     return sessions
         .provider(provider.config().issuer())
         .map(OpenIdProvider::thumbprints)
-        .orElseThrow(
-            () ->
-                S3Error.ACCESS_DENIED.because(
-                    "The provider is not registered: see 'aws iam"
-                        + " create-open-id-connect-provider'."));
+        .orElseThrow(() ->
+            S3Error.ACCESS_DENIED.because(
+                "The provider is not registered: see 'aws iam"
+                    + " create-open-id-connect-provider'."));
   }
 }

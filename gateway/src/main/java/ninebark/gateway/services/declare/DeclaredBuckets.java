@@ -143,14 +143,13 @@ public record DeclaredBuckets(
    */
   private void setLifecycle(Bucket bucket, Optional<String> text) throws IOException {
     var obstacle =
-        text.flatMap(
-            present ->
-                bucket.documents().contains(MfaDelete.KIND.name())
-                    ? Optional.of("the bucket has MFA delete")
-                    : LifecycleDocument.of(present).rules().targetClasses().stream()
-                        .filter(isAvailable.negate())
-                        .findFirst()
-                        .map(name -> "the storage class " + name + " is not available"));
+        text.flatMap(present ->
+            bucket.documents().contains(MfaDelete.KIND.name())
+                ? Optional.of("the bucket has MFA delete")
+                : LifecycleDocument.of(present).rules().targetClasses().stream()
+                    .filter(isAvailable.negate())
+                    .findFirst()
+                    .map(name -> "the storage class " + name + " is not available"));
     if (obstacle.isPresent()) {
       LOG.warn(
           "declare.buckets.{}: lifecycle is not applied, because {}",

@@ -42,20 +42,18 @@ public record DeclaredIdentities(Identities identities, SecretBox secrets, Insta
     var changed = new ArrayList<String>();
     declared
         .policies()
-        .forEach(
-            (name, document) -> {
-              if (setPolicy(draft, name, document)) {
-                changed.add("policy " + name);
-              }
-            });
+        .forEach((name, document) -> {
+          if (setPolicy(draft, name, document)) {
+            changed.add("policy " + name);
+          }
+        });
     declared
         .users()
-        .forEach(
-            (name, user) -> {
-              if (setUser(draft, name, user)) {
-                changed.add("user " + name);
-              }
-            });
+        .forEach((name, user) -> {
+          if (setUser(draft, name, user)) {
+            changed.add("user " + name);
+          }
+        });
     return changed;
   }
 
@@ -117,13 +115,12 @@ public record DeclaredIdentities(Identities identities, SecretBox secrets, Insta
   private static String arn(IdentityDraft draft, String user, String policy) {
     return draft
         .policyArn(policy)
-        .orElseThrow(
-            () ->
-                IamException.noSuchEntity(
-                    "declare.users.%s.policies: found '%s', expected a declared policy or one of %s"
-                        .formatted(
-                            user,
-                            policy,
-                            String.join(", ", new TreeSet<>(BuiltInPolicies.all().keySet())))));
+        .orElseThrow(() ->
+            IamException.noSuchEntity(
+                "declare.users.%s.policies: found '%s', expected a declared policy or one of %s"
+                    .formatted(
+                        user,
+                        policy,
+                        String.join(", ", new TreeSet<>(BuiltInPolicies.all().keySet())))));
   }
 }

@@ -121,12 +121,11 @@ final class AccountActions {
     }
     var policies = identity.kind().label + "PolicyList";
     xml.open(policies);
-    identity.policies.forEach(
-        (name, text) -> {
-          xml.open("member").text("PolicyName", name);
-          call.writePolicy("PolicyDocument", text);
-          xml.close("member");
-        });
+    identity.policies.forEach((name, text) -> {
+      xml.open("member").text("PolicyName", name);
+      call.writePolicy("PolicyDocument", text);
+      xml.close("member");
+    });
     xml.close(policies).open("AttachedManagedPolicies");
     identity.attachedPolicies.forEach(arn -> IdentityActions.writeAttachedPolicy(xml, arn));
     xml.close("AttachedManagedPolicies").close("member");

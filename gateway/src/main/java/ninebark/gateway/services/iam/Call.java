@@ -159,9 +159,8 @@ record Call(
 
   void writeTags(Map<String, String> tags) {
     response.open("Tags");
-    tags.forEach(
-        (key, value) ->
-            response.open("member").text("Key", key).text("Value", value).close("member"));
+    tags.forEach((key, value) ->
+        response.open("member").text("Key", key).text("Value", value).close("member"));
     response.close("Tags");
   }
 

@@ -154,9 +154,8 @@ final class MfaActions {
     var devices =
         call.draft().list(Kind.MFA).stream()
             .map(MfaDevice.class::cast)
-            .filter(
-                device ->
-                    status.equals("Any") || status.equals("Assigned") != device.userId.isEmpty())
+            .filter(device ->
+                status.equals("Any") || status.equals("Assigned") != device.userId.isEmpty())
             .toList();
     call.writePage(
         "VirtualMFADevices",

@@ -195,12 +195,11 @@ final class SessionActions {
     claims.keySet().removeIf(key -> !SESSION_CLAIMS.contains(claimName(key)));
     assumeRole(call, FederatedLogin.WITH_TOKEN, holder.tags(), claims);
     call.response().text("SubjectFromWebIdentityToken", holder.id());
-    claims.forEach(
-        (key, values) -> {
-          if (claimName(key).equals("aud")) {
-            call.response().text("Audience", values.getFirst());
-          }
-        });
+    claims.forEach((key, values) -> {
+      if (claimName(key).equals("aud")) {
+        call.response().text("Audience", values.getFirst());
+      }
+    });
   }
 
   /**
@@ -261,26 +260,23 @@ final class SessionActions {
             .findByArn(arn)
             .filter(Role.class::isInstance)
             .map(Role.class::cast)
-            .filter(
-                found -> {
-                  var conditions =
-                      IdentityAccess.of(action, arn, Optional.of(found))
-                          .withNewTags(tags)
-                          .conditions(ofCall);
-                  return isTrusted(accounts, call.caller(), conditions, found, arn, action)
-                      && (tags.isEmpty()
-                          || isTrusted(
-                              accounts, call.caller(), conditions, found, arn, TAG_SESSION));
-                })
-            .orElseThrow(
-                () ->
-                    denied(
-                        "User: "
-                            + call.caller().caller().arn()
-                            + " is not authorized to perform: "
-                            + action
-                            + " on resource: "
-                            + arn));
+            .filter(found -> {
+              var conditions =
+                  IdentityAccess.of(action, arn, Optional.of(found))
+                      .withNewTags(tags)
+                      .conditions(ofCall);
+              return isTrusted(accounts, call.caller(), conditions, found, arn, action)
+                  && (tags.isEmpty()
+                      || isTrusted(accounts, call.caller(), conditions, found, arn, TAG_SESSION));
+            })
+            .orElseThrow(() ->
+                denied(
+                    "User: "
+                        + call.caller().caller().arn()
+                        + " is not authorized to perform: "
+                        + action
+                        + " on resource: "
+                        + arn));
     int seconds =
         call.number("DurationSeconds", DEFAULT_ROLE_SECONDS, MIN_SECONDS, role.maxSessionSeconds);
     var account = arn.split(":", 6)[4];
@@ -388,15 +384,9 @@ final class SessionActions {
     boolean isIssuerTrusted =
         caller
             .issuer()
-            .map(
-                user ->
-                    isTrusted(
-                        accounts,
-                        user,
-                        user.holder().asSenderOf(conditions),
-                        role,
-                        roleArn,
-                        action))
+            .map(user ->
+                isTrusted(
+                    accounts, user, user.holder().asSenderOf(conditions), role, roleArn, action))
             .orElse(true);
     if (!isIssuerTrusted) {
       return false;

@@ -113,10 +113,8 @@ final class SimulationActions {
             ? subject.permissions().limits()
             : boundaries.stream()
                 .map(text -> IamResource.parsePolicy(PolicyKind.IDENTITY, text))
-                .map(
-                    policy ->
-                        new Limit(
-                            Limit.Kind.BOUNDARY, "PermissionsBoundaryPolicyInputList.1", policy))
+                .map(policy ->
+                    new Limit(Limit.Kind.BOUNDARY, "PermissionsBoundaryPolicyInputList.1", policy))
                 .toList();
     var permissions = new Permissions(subject.permissions().policies(), limits);
     var account = call.caller().account();
@@ -173,26 +171,22 @@ final class SimulationActions {
     var account = call.caller().account();
     var owner =
         call.optional("ResourceOwner")
-            .map(
-                arn ->
-                    Pattern.compile("arn:aws:iam::([0-9]+):root").matcher(arn).replaceFirst("$1"))
+            .map(arn ->
+                Pattern.compile("arn:aws:iam::([0-9]+):root").matcher(arn).replaceFirst("$1"))
             .filter(number -> !number.equals(account.number()))
             .map(AccountId::new)
             .orElse(account);
     return call.optional("ResourcePolicy")
-        .map(
-            text ->
-                IamResource.parsePolicy(
-                    PolicyKind.BUCKET,
-                    PrincipalText.replace(text, call.draft().base()::storedName)))
-        .map(
-            policy ->
-                new BucketAccess(
-                    owner,
-                    Optional.of(policy),
-                    Optional.empty(),
-                    PublicAccessBlock.NONE,
-                    call.draft().base().accounts().controls(owner.value())));
+        .map(text ->
+            IamResource.parsePolicy(
+                PolicyKind.BUCKET, PrincipalText.replace(text, call.draft().base()::storedName)))
+        .map(policy ->
+            new BucketAccess(
+                owner,
+                Optional.of(policy),
+                Optional.empty(),
+                PublicAccessBlock.NONE,
+                call.draft().base().accounts().controls(owner.value())));
   }
 
   /** Returns the values of condition keys in the call, by their names in lower case. */
@@ -284,11 +278,10 @@ final class SimulationActions {
       xml.close("MatchedStatements").open("MissingContextValues");
       missing.forEach(key -> xml.text("member", key));
       xml.close("MissingContextValues");
-      isWithinLimits.ifPresent(
-          within ->
-              xml.open("PermissionsBoundaryDecisionDetail")
-                  .text("AllowedByPermissionsBoundary", within)
-                  .close("PermissionsBoundaryDecisionDetail"));
+      isWithinLimits.ifPresent(within ->
+          xml.open("PermissionsBoundaryDecisionDetail")
+              .text("AllowedByPermissionsBoundary", within)
+              .close("PermissionsBoundaryDecisionDetail"));
       xml.close("member");
     }
 

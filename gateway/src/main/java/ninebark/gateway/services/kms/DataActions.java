@@ -69,15 +69,14 @@ final class DataActions {
       throw KmsException.invalid("Please specify either number of bytes or key spec.");
     }
     int length =
-        spec.map(
-                name ->
-                    switch (name) {
-                      case "AES_256" -> 32;
-                      case "AES_128" -> 16;
-                      default ->
-                          throw KmsException.invalid(
-                              "KeySpec: found " + name + ", expected AES_256 or AES_128");
-                    })
+        spec.map(name ->
+                switch (name) {
+                  case "AES_256" -> 32;
+                  case "AES_128" -> 16;
+                  default ->
+                      throw KmsException.invalid(
+                          "KeySpec: found " + name + ", expected AES_256 or AES_128");
+                })
             .or(() -> bytes)
             .orElseThrow();
     var context = call.context(CONTEXT);

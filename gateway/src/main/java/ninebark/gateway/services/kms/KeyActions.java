@@ -335,15 +335,14 @@ final class KeyActions {
       throw new KmsException(
           "LimitExceededException", "A key can have up to " + MAX_TAGS + " tags.");
     }
-    key.tags.forEach(
-        (name, value) -> {
-          if (name.isEmpty()
-              || name.length() > MAX_TAG_KEY_CHARACTERS
-              || name.startsWith("aws:")
-              || value.length() > MAX_TAG_VALUE_CHARACTERS) {
-            throw new KmsException("TagException", "The tag '" + name + "' is not valid.");
-          }
-        });
+    key.tags.forEach((name, value) -> {
+      if (name.isEmpty()
+          || name.length() > MAX_TAG_KEY_CHARACTERS
+          || name.startsWith("aws:")
+          || value.length() > MAX_TAG_VALUE_CHARACTERS) {
+        throw new KmsException("TagException", "The tag '" + name + "' is not valid.");
+      }
+    });
   }
 
   private static void enableRotation(KmsCall call) {

@@ -112,16 +112,15 @@ public final class KeyUseMonitor implements Worker.Owner, AutoCloseable {
   public List<Phrase> deletions() {
     return pending.values().stream()
         .sorted(Comparator.comparingLong(KeyUse::bytes).reversed().thenComparing(KeyUse::arn))
-        .map(
-            key ->
-                Phrase.of(
-                    key.id(),
-                    "KMS key %s will be destroyed at %s, and with it %s (%s)"
-                        .formatted(
-                            key.id(),
-                            key.deletion().orElseThrow(),
-                            Amounts.count(key.objects(), "object"),
-                            Amounts.bytes(key.bytes()))))
+        .map(key ->
+            Phrase.of(
+                key.id(),
+                "KMS key %s will be destroyed at %s, and with it %s (%s)"
+                    .formatted(
+                        key.id(),
+                        key.deletion().orElseThrow(),
+                        Amounts.count(key.objects(), "object"),
+                        Amounts.bytes(key.bytes()))))
         .toList();
   }
 

@@ -58,24 +58,23 @@ final class AccessKeyEndpoints {
     var id = text(given, "accessKey").orElseGet(Ids::accessKey);
     var secret = text(given, "secretKey").orElseGet(Ids::secret);
     var created =
-        call.change(
-            minioUsers -> {
-              var user = target.isEmpty() ? self(call) : target;
-              var owner = minioUsers.user(user, "iam:CreateAccessKey");
-              if (call.identities().isKeyTaken(minioUsers.draft(), id)) {
-                throw new IamException(
-                    409, "XMinioAdminInvalidAccessKey", "The access key " + id + " is in use.");
-              }
-              var limits =
-                  new KeyLimits(
-                      policy(given.path("policy")),
-                      expiration(given.path("expiration")),
-                      given.path("name").asString(""),
-                      text(given, "description").orElse(given.path("comment").asString("")));
-              var key = UserKey.of(id, secret, true, call.now(), limits, secrets);
-              minioUsers.editOrCreate(owner).keys.add(key);
-              return key;
-            });
+        call.change(minioUsers -> {
+          var user = target.isEmpty() ? self(call) : target;
+          var owner = minioUsers.user(user, "iam:CreateAccessKey");
+          if (call.identities().isKeyTaken(minioUsers.draft(), id)) {
+            throw new IamException(
+                409, "XMinioAdminInvalidAccessKey", "The access key " + id + " is in use.");
+          }
+          var limits =
+              new KeyLimits(
+                  policy(given.path("policy")),
+                  expiration(given.path("expiration")),
+                  given.path("name").asString(""),
+                  text(given, "description").orElse(given.path("comment").asString("")));
+          var key = UserKey.of(id, secret, true, call.now(), limits, secrets);
+          minioUsers.editOrCreate(owner).keys.add(key);
+          return key;
+        });
     var response = MinioCall.object();
     var credentials = response.putObject("credentials");
     credentials.put("accessKey", id).put("secretKey", secret);
@@ -111,11 +110,8 @@ final class AccessKeyEndpoints {
     var holder = call.caller().holder();
     return holder
         .userName()
-        .or(
-            () ->
-                holder.permissions().isEmpty()
-                    ? Optional.of(MinioUsers.ROOT_KEYS)
-                    : Optional.empty())
+        .or(() ->
+            holder.permissions().isEmpty() ? Optional.of(MinioUsers.ROOT_KEYS) : Optional.empty())
         .orElseThrow(
             () -> MinioCall.invalid("Temporary credentials have no access keys of their own."));
   }
@@ -149,18 +145,17 @@ final class AccessKeyEndpoints {
     boolean isNewStatus =
         given.propertyStream().allMatch(field -> UNPRIVILEGED_CHANGES.contains(field.getKey()));
     var action = isNewStatus ? "iam:UpdateAccessKey" : "iam:CreateAccessKey";
-    return call.change(
-        minioUsers -> {
-          var user =
-              minioUsers.edit(
-                  owner(
-                      onFurtherKey(call, minioUsers, id, "admin:UpdateServiceAccount"),
-                      minioUsers,
-                      id,
-                      action));
-          user.keys.replaceAll(key -> key.id().equals(id) ? changed(given, key) : key);
-          return S3Response.noContent();
-        });
+    return call.change(minioUsers -> {
+      var user =
+          minioUsers.edit(
+              owner(
+                  onFurtherKey(call, minioUsers, id, "admin:UpdateServiceAccount"),
+                  minioUsers,
+                  id,
+                  action));
+      user.keys.replaceAll(key -> key.id().equals(id) ? changed(given, key) : key);
+      return S3Response.noContent();
+    });
   }
 
   private UserKey changed(JsonNode given, UserKey key) {
@@ -192,35 +187,33 @@ final class AccessKeyEndpoints {
 
   private static S3Response remove(MinioCall call) throws IOException {
     var id = call.required("accessKey");
-    return call.change(
-        minioUsers -> {
-          var user =
-              minioUsers.edit(
-                  owner(
-                      onFurtherKey(call, minioUsers, id, "admin:RemoveServiceAccount"),
-                      minioUsers,
-                      id,
-                      "iam:DeleteAccessKey"));
-          user.keys.removeIf(key -> key.id().equals(id));
-          return S3Response.noContent();
-        });
+    return call.change(minioUsers -> {
+      var user =
+          minioUsers.edit(
+              owner(
+                  onFurtherKey(call, minioUsers, id, "admin:RemoveServiceAccount"),
+                  minioUsers,
+                  id,
+                  "iam:DeleteAccessKey"));
+      user.keys.removeIf(key -> key.id().equals(id));
+      return S3Response.noContent();
+    });
   }
 
   private static S3Response describe(MinioCall call) throws IOException {
     var id = call.required("accessKey");
     return call.secretResponse(
-        call.change(
-            minioUsers -> {
-              var user = owner(call, minioUsers, id, "iam:ListAccessKeys");
-              var key = user.accessKey(id).orElseThrow();
-              var described = describe(minioUsers, user, key);
-              // Clients parse the text as JSON.
-              return described.put(
-                  "policy",
-                  key.limits().policy().isEmpty()
-                      ? minioUsers.combinedPolicies(user).toString()
-                      : key.limits().policy());
-            }));
+        call.change(minioUsers -> {
+          var user = owner(call, minioUsers, id, "iam:ListAccessKeys");
+          var key = user.accessKey(id).orElseThrow();
+          var described = describe(minioUsers, user, key);
+          // Clients parse the text as JSON.
+          return described.put(
+              "policy",
+              key.limits().policy().isEmpty()
+                  ? minioUsers.combinedPolicies(user).toString()
+                  : key.limits().policy());
+        }));
   }
 
   private static ObjectNode describe(MinioUsers minioUsers, User user, UserKey key) {
@@ -251,19 +244,18 @@ final class AccessKeyEndpoints {
 
   private static S3Response list(MinioCall call) throws IOException {
     return call.secretResponse(
-        call.change(
-            minioUsers -> {
-              var name = call.optional("user").orElseGet(() -> self(call));
-              var user = minioUsers.user(name, "iam:ListAccessKeys");
-              var response = MinioCall.object();
-              var accounts = response.putArray("accounts");
-              for (var key : furtherKeys(minioUsers, user)) {
-                // The client fails without a time.
-                key.putIfAbsent("expiration", JsonNodeFactory.instance.stringNode(NEVER));
-                accounts.add(key);
-              }
-              return response;
-            }));
+        call.change(minioUsers -> {
+          var name = call.optional("user").orElseGet(() -> self(call));
+          var user = minioUsers.user(name, "iam:ListAccessKeys");
+          var response = MinioCall.object();
+          var accounts = response.putArray("accounts");
+          for (var key : furtherKeys(minioUsers, user)) {
+            // The client fails without a time.
+            key.putIfAbsent("expiration", JsonNodeFactory.instance.stringNode(NEVER));
+            accounts.add(key);
+          }
+          return response;
+        }));
   }
 
   private static S3Response listOfUsers(MinioCall call) throws IOException {
@@ -278,26 +270,25 @@ final class AccessKeyEndpoints {
           default -> true;
         };
     return call.secretResponse(
-        call.change(
-            minioUsers -> {
-              var names = call.all("users");
-              if (isAll) {
-                names = minioUsers.users().stream().map(user -> user.name).toList();
-              } else if (names.isEmpty()) {
-                names = List.of(self(call));
-              }
-              var response = MinioCall.object();
-              for (var name : names) {
-                var user = minioUsers.user(name, "iam:ListAccessKeys");
-                var keys = response.putObject(minioUsers.shownName(user));
-                // Temporary keys are stored nowhere.
-                keys.putArray("stsKeys");
-                var further = keys.putArray("serviceAccounts");
-                if (withKeys) {
-                  furtherKeys(minioUsers, user).forEach(further::add);
-                }
-              }
-              return response;
-            }));
+        call.change(minioUsers -> {
+          var names = call.all("users");
+          if (isAll) {
+            names = minioUsers.users().stream().map(user -> user.name).toList();
+          } else if (names.isEmpty()) {
+            names = List.of(self(call));
+          }
+          var response = MinioCall.object();
+          for (var name : names) {
+            var user = minioUsers.user(name, "iam:ListAccessKeys");
+            var keys = response.putObject(minioUsers.shownName(user));
+            // Temporary keys are stored nowhere.
+            keys.putArray("stsKeys");
+            var further = keys.putArray("serviceAccounts");
+            if (withKeys) {
+              furtherKeys(minioUsers, user).forEach(further::add);
+            }
+          }
+          return response;
+        }));
   }
 }

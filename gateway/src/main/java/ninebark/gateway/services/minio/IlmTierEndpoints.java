@@ -36,21 +36,17 @@ record IlmTierEndpoints(Supplier<TierAdmin> tiers) {
   Optional<Endpoint> find(String methodAndName) {
     return Optional.of(OF_TIER.matcher(methodAndName))
         .filter(Matcher::matches)
-        .map(
-            found ->
-                changing(
-                    call -> {
-                      var name = found.group(2);
-                      switch (found.group(1)) {
-                        case "DELETE" ->
-                            tiers
-                                .get()
-                                .remove(name, call.optional("force").equals(Optional.of("true")));
-                        case "POST" -> changeKey(call, name);
-                        default -> tiers.get().verify(name);
-                      }
-                      return DONE;
-                    }));
+        .map(found ->
+            changing(call -> {
+              var name = found.group(2);
+              switch (found.group(1)) {
+                case "DELETE" ->
+                    tiers.get().remove(name, call.optional("force").equals(Optional.of("true")));
+                case "POST" -> changeKey(call, name);
+                default -> tiers.get().verify(name);
+              }
+              return DONE;
+            }));
   }
 
   /** A tier is a place for data, so it needs the right to add disks. */
@@ -142,15 +138,14 @@ record IlmTierEndpoints(Supplier<TierAdmin> tiers) {
     tiers
         .get()
         .usage()
-        .forEach(
-            (name, usage) ->
-                list.addObject()
-                    .put("Name", name)
-                    .put("Type", "s3")
-                    .putObject("Stats")
-                    .put("totalSize", usage.remoteBytes())
-                    .put("numVersions", usage.versionCount())
-                    .put("numObjects", usage.currentCount()));
+        .forEach((name, usage) ->
+            list.addObject()
+                .put("Name", name)
+                .put("Type", "s3")
+                .putObject("Stats")
+                .put("totalSize", usage.remoteBytes())
+                .put("numVersions", usage.versionCount())
+                .put("numObjects", usage.currentCount()));
     return MinioCall.response(list);
   }
 }

@@ -85,11 +85,8 @@ public final class MinioApi {
 
   private volatile Optional<StartedStore> started = Optional.empty();
   private final IlmTierEndpoints tierEndpoints =
-      new IlmTierEndpoints(
-          () ->
-              started
-                  .flatMap(StartedStore::tiers)
-                  .orElseThrow(S3Error.SERVICE_UNAVAILABLE::exception));
+      new IlmTierEndpoints(() ->
+          started.flatMap(StartedStore::tiers).orElseThrow(S3Error.SERVICE_UNAVAILABLE::exception));
 
   /**
    * The parts of the store that need a running gateway, and so are built after this API.
@@ -193,11 +190,10 @@ public final class MinioApi {
     var source =
         started
             .flatMap(StartedStore::publicMetrics)
-            .orElseThrow(
-                () ->
-                    S3Error.ACCESS_DENIED.because(
-                        "Metrics are at /metrics of the admin address, with a token. To serve them here"
-                            + " without one, set MINIO_PROMETHEUS_AUTH_TYPE=public."));
+            .orElseThrow(() ->
+                S3Error.ACCESS_DENIED.because(
+                    "Metrics are at /metrics of the admin address, with a token. To serve them here"
+                        + " without one, set MINIO_PROMETHEUS_AUTH_TYPE=public."));
     return new S3Response(
         200,
         Headers.builder().add("content-type", "text/plain; version=0.0.4; charset=utf-8").build(),

@@ -74,20 +74,16 @@ public final class MinioIdentities {
     archive.serviceAccounts().forEach(this::add);
     archive
         .users()
-        .forEach(
-            (name, user) -> {
-              var keys = new ArrayList<IdentityImport.Key>();
-              keys.add(
-                  new IdentityImport.Key(name, user.secretKey(), user.isEnabled(), KeyLimits.NONE));
-              keys.addAll(furtherKeys.getOrDefault(name, List.of()));
-              add(
-                  name,
-                  new User(
-                      legal(name),
-                      keys,
-                      policiesOf(archive.userPolicies().get(name)),
-                      groupsOf(name)));
-            });
+        .forEach((name, user) -> {
+          var keys = new ArrayList<IdentityImport.Key>();
+          keys.add(
+              new IdentityImport.Key(name, user.secretKey(), user.isEnabled(), KeyLimits.NONE));
+          keys.addAll(furtherKeys.getOrDefault(name, List.of()));
+          add(
+              name,
+              new User(
+                  legal(name), keys, policiesOf(archive.userPolicies().get(name)), groupsOf(name)));
+        });
     for (var name : archive.federatedPolicies().keySet()) {
       missing.add(new Refusal("login", name, "policies of single LDAP or OpenID Connect users"));
     }
@@ -100,22 +96,21 @@ public final class MinioIdentities {
     archive.groupPolicies().values().forEach(each -> used.addAll(each.names()));
     archive
         .policies()
-        .forEach(
-            (name, document) -> {
-              var actions = new TreeSet<String>();
-              var translated = MinioPolicy.translate(document, actions::add);
-              if (translated.path("Statement").isEmpty()) {
-                empty.add(name);
-                missing.add(new Refusal("policy", name, "allows nothing, so it is left out"));
-              } else if (isBuiltIn(name, translated)) {
-                builtIn.add(name);
-              } else if (used.contains(name) || !BuiltInPolicies.all().containsKey(name)) {
-                policies.add(new Policy(legal(name), translated.toString()));
-                noteActions(legal(name), actions);
-                ActionRisk.warning(document)
-                    .ifPresent(text -> warnings.add(new Refusal("policy", legal(name), text)));
-              }
-            });
+        .forEach((name, document) -> {
+          var actions = new TreeSet<String>();
+          var translated = MinioPolicy.translate(document, actions::add);
+          if (translated.path("Statement").isEmpty()) {
+            empty.add(name);
+            missing.add(new Refusal("policy", name, "allows nothing, so it is left out"));
+          } else if (isBuiltIn(name, translated)) {
+            builtIn.add(name);
+          } else if (used.contains(name) || !BuiltInPolicies.all().containsKey(name)) {
+            policies.add(new Policy(legal(name), translated.toString()));
+            noteActions(legal(name), actions);
+            ActionRisk.warning(document)
+                .ifPresent(text -> warnings.add(new Refusal("policy", legal(name), text)));
+          }
+        });
   }
 
   /** Returns true if every store has this policy. MinIO lets administrators change its own. */
@@ -137,18 +132,15 @@ public final class MinioIdentities {
   private void addGroups() {
     archive
         .groups()
-        .forEach(
-            (name, group) -> {
-              if (!group.isEnabled()) {
-                missing.add(new Refusal("group", legal(name), "is disabled, so has no policies"));
-              }
-              groups.add(
-                  new Group(
-                      legal(name),
-                      group.isEnabled()
-                          ? policiesOf(archive.groupPolicies().get(name))
-                          : List.of()));
-            });
+        .forEach((name, group) -> {
+          if (!group.isEnabled()) {
+            missing.add(new Refusal("group", legal(name), "is disabled, so has no policies"));
+          }
+          groups.add(
+              new Group(
+                  legal(name),
+                  group.isEnabled() ? policiesOf(archive.groupPolicies().get(name)) : List.of()));
+        });
     for (var name : archive.groupPolicies().keySet()) {
       if (!archive.groups().containsKey(name)) {
         missing.add(new Refusal("group", name, "is a group of LDAP; create one with its name"));

@@ -44,78 +44,74 @@ final class PolicyEndpoints {
 
   private static S3Response list(MinioCall call) throws IOException {
     return MinioCall.response(
-        call.change(
-            minioUsers -> {
-              call.authorize("iam:ListPolicies", "*");
-              var all = MinioCall.object();
-              minioUsers.policies().forEach((name, text) -> all.set(name, document(text)));
-              return all;
-            }));
+        call.change(minioUsers -> {
+          call.authorize("iam:ListPolicies", "*");
+          var all = MinioCall.object();
+          minioUsers.policies().forEach((name, text) -> all.set(name, document(text)));
+          return all;
+        }));
   }
 
   private static S3Response describe(MinioCall call) throws IOException {
     var name = call.required("name");
     return MinioCall.response(
-        call.change(
-            minioUsers -> {
-              call.authorize("iam:GetPolicy", minioUsers.arn(Kind.POLICY, name));
-              var text = minioUsers.policies().get(name);
-              if (text == null) {
-                throw MinioUsers.noSuchPolicy(name);
-              }
-              if (!call.optional("v").orElse("").equals("2")) {
-                return document(text);
-              }
-              var described = MinioCall.object().put("PolicyName", name);
-              described.set("Policy", document(text));
-              if (minioUsers.draft().has(Kind.POLICY, name)) {
-                var policy = (ManagedPolicy) minioUsers.draft().get(Kind.POLICY, name);
-                described.put("CreateDate", policy.created.toString());
-                described.put("UpdateDate", policy.updated.toString());
-              }
-              return described;
-            }));
+        call.change(minioUsers -> {
+          call.authorize("iam:GetPolicy", minioUsers.arn(Kind.POLICY, name));
+          var text = minioUsers.policies().get(name);
+          if (text == null) {
+            throw MinioUsers.noSuchPolicy(name);
+          }
+          if (!call.optional("v").orElse("").equals("2")) {
+            return document(text);
+          }
+          var described = MinioCall.object().put("PolicyName", name);
+          described.set("Policy", document(text));
+          if (minioUsers.draft().has(Kind.POLICY, name)) {
+            var policy = (ManagedPolicy) minioUsers.draft().get(Kind.POLICY, name);
+            described.put("CreateDate", policy.created.toString());
+            described.put("UpdateDate", policy.updated.toString());
+          }
+          return described;
+        }));
   }
 
   /** Adds a policy, or replaces the document of an existing one. */
   private static S3Response put(MinioCall call) throws IOException {
     var name = call.required("name");
 
-    return call.change(
-        minioUsers -> {
-          var arn = minioUsers.arn(Kind.POLICY, name);
-          if (minioUsers.draft().has(Kind.POLICY, name)) {
-            call.authorize("iam:CreatePolicyVersion", arn);
-          } else {
-            call.authorize("iam:CreatePolicy", arn);
-            minioUsers.draft().add(new ManagedPolicy(), name, call.now());
-          }
-          var given = call.json();
-          var document = MinioPolicy.translate(given, _ -> {}).toString();
-          var _ = Policy.parse(PolicyKind.IDENTITY, document);
-          var policy = (ManagedPolicy) minioUsers.draft().edit(Kind.POLICY, name);
-          policy.replaceDocument(document, given.toString(), call.now());
-          return S3Response.ok();
-        });
+    return call.change(minioUsers -> {
+      var arn = minioUsers.arn(Kind.POLICY, name);
+      if (minioUsers.draft().has(Kind.POLICY, name)) {
+        call.authorize("iam:CreatePolicyVersion", arn);
+      } else {
+        call.authorize("iam:CreatePolicy", arn);
+        minioUsers.draft().add(new ManagedPolicy(), name, call.now());
+      }
+      var given = call.json();
+      var document = MinioPolicy.translate(given, _ -> {}).toString();
+      var _ = Policy.parse(PolicyKind.IDENTITY, document);
+      var policy = (ManagedPolicy) minioUsers.draft().edit(Kind.POLICY, name);
+      policy.replaceDocument(document, given.toString(), call.now());
+      return S3Response.ok();
+    });
   }
 
   private static S3Response remove(MinioCall call) throws IOException {
     var name = call.required("name");
-    return call.change(
-        minioUsers -> {
-          var arn = minioUsers.policyArn(name);
-          call.authorize("iam:DeletePolicy", arn);
-          if (!minioUsers.draft().has(Kind.POLICY, name)) {
-            throw new IamException(
-                403, "AccessDenied", "The policy " + name + " exists in every store.");
-          }
-          if (!minioUsers.draft().holdersOf(arn).isEmpty()) {
-            throw new IamException(
-                400, "XMinioAdminPolicyInUse", "The policy is attached to a user or group.");
-          }
-          minioUsers.draft().delete(Kind.POLICY, name);
-          return S3Response.ok();
-        });
+    return call.change(minioUsers -> {
+      var arn = minioUsers.policyArn(name);
+      call.authorize("iam:DeletePolicy", arn);
+      if (!minioUsers.draft().has(Kind.POLICY, name)) {
+        throw new IamException(
+            403, "AccessDenied", "The policy " + name + " exists in every store.");
+      }
+      if (!minioUsers.draft().holdersOf(arn).isEmpty()) {
+        throw new IamException(
+            400, "XMinioAdminPolicyInUse", "The policy is attached to a user or group.");
+      }
+      minioUsers.draft().delete(Kind.POLICY, name);
+      return S3Response.ok();
+    });
   }
 
   /** The user or group whose policies a call changes. */
@@ -153,26 +149,25 @@ final class PolicyEndpoints {
   private static S3Response replaceAttached(MinioCall call) throws IOException {
     var names = List.of(call.optional("policyName").orElse("").split(","));
     boolean isGroup = call.optional("isGroup").orElse("").equals("true");
-    return call.change(
-        minioUsers -> {
-          var target = new Target(call, minioUsers, call.required("userOrGroup"), isGroup);
-          var policies =
-              new TreeSet<>(
-                  names.stream()
-                      .map(String::strip)
-                      .filter(each -> !each.isEmpty())
-                      .map(minioUsers::policyArn)
-                      .toList());
-          target.authorize("Attach", policies);
-          var holder = target.edit();
-          var detached = new TreeSet<>(holder.attachedPolicies);
-          detached.removeAll(policies);
-          if (!detached.isEmpty()) {
-            target.authorize("Detach", detached);
-          }
-          holder.attachedPolicies = policies;
-          return S3Response.ok();
-        });
+    return call.change(minioUsers -> {
+      var target = new Target(call, minioUsers, call.required("userOrGroup"), isGroup);
+      var policies =
+          new TreeSet<>(
+              names.stream()
+                  .map(String::strip)
+                  .filter(each -> !each.isEmpty())
+                  .map(minioUsers::policyArn)
+                  .toList());
+      target.authorize("Attach", policies);
+      var holder = target.edit();
+      var detached = new TreeSet<>(holder.attachedPolicies);
+      detached.removeAll(policies);
+      if (!detached.isEmpty()) {
+        target.authorize("Detach", detached);
+      }
+      holder.attachedPolicies = policies;
+      return S3Response.ok();
+    });
   }
 
   private static S3Response changeAttached(MinioCall call, boolean isAttach) throws IOException {
@@ -182,33 +177,29 @@ final class PolicyEndpoints {
     var policies = given.path("policies").valueStream().map(each -> each.asString("")).toList();
     var group = given.path("group").asString("");
     return call.secretResponse(
-        call.change(
-            minioUsers -> {
-              var user = given.path("user").asString("");
-              var target =
-                  new Target(call, minioUsers, group.isEmpty() ? user : group, !group.isEmpty());
-              target.authorize(verb, policies.stream().map(minioUsers::policyArn).toList());
-              var holder = target.edit();
-              var changed = new ArrayList<String>();
-              for (var policy : policies) {
-                var arn = minioUsers.policyArn(policy);
-                if (isAttach
-                    ? holder.attachedPolicies.add(arn)
-                    : holder.attachedPolicies.remove(arn)) {
-                  changed.add(policy);
-                }
-              }
-              if (changed.isEmpty()) {
-                throw new IamException(
-                    400,
-                    "XMinioAdminPolicyChangeAlreadyApplied",
-                    "The specified policy change is already in effect.");
-              }
-              var result = MinioCall.object();
-              changed.forEach(
-                  result.putArray(isAttach ? "policiesAttached" : "policiesDetached")::add);
-              return result.put("updatedAt", call.now().toString());
-            }));
+        call.change(minioUsers -> {
+          var user = given.path("user").asString("");
+          var target =
+              new Target(call, minioUsers, group.isEmpty() ? user : group, !group.isEmpty());
+          target.authorize(verb, policies.stream().map(minioUsers::policyArn).toList());
+          var holder = target.edit();
+          var changed = new ArrayList<String>();
+          for (var policy : policies) {
+            var arn = minioUsers.policyArn(policy);
+            if (isAttach ? holder.attachedPolicies.add(arn) : holder.attachedPolicies.remove(arn)) {
+              changed.add(policy);
+            }
+          }
+          if (changed.isEmpty()) {
+            throw new IamException(
+                400,
+                "XMinioAdminPolicyChangeAlreadyApplied",
+                "The specified policy change is already in effect.");
+          }
+          var result = MinioCall.object();
+          changed.forEach(result.putArray(isAttach ? "policiesAttached" : "policiesDetached")::add);
+          return result.put("updatedAt", call.now().toString());
+        }));
   }
 
   /** Lists which users and groups have which policies: all, or those that the call names. */
@@ -218,30 +209,27 @@ final class PolicyEndpoints {
     var policies = call.all("policy");
     boolean isAll = users.isEmpty() && groups.isEmpty() && policies.isEmpty();
     return call.secretResponse(
-        call.change(
-            minioUsers -> {
-              call.authorize("iam:ListEntitiesForPolicy", "*");
-              var result = MinioCall.object().put("timestamp", call.now().toString());
-              for (var user : minioUsers.users()) {
-                if (isAll ? !user.attachedPolicies.isEmpty() : users.contains(user.name)) {
-                  result.withArray("userMappings").add(describe(minioUsers, user));
-                }
-              }
-              for (var group : minioUsers.draft().list(Kind.GROUP)) {
-                if (isAll
-                    ? !((Group) group).attachedPolicies.isEmpty()
-                    : groups.contains(group.name)) {
-                  result.withArray("groupMappings").add(describe((Group) group));
-                }
-              }
-              for (var name : isAll ? minioUsers.policies().keySet() : policies) {
-                var holders = minioUsers.draft().holdersOf(minioUsers.policyArn(name));
-                if (!holders.isEmpty()) {
-                  result.withArray("policyMappings").add(describe(name, holders));
-                }
-              }
-              return result;
-            }));
+        call.change(minioUsers -> {
+          call.authorize("iam:ListEntitiesForPolicy", "*");
+          var result = MinioCall.object().put("timestamp", call.now().toString());
+          for (var user : minioUsers.users()) {
+            if (isAll ? !user.attachedPolicies.isEmpty() : users.contains(user.name)) {
+              result.withArray("userMappings").add(describe(minioUsers, user));
+            }
+          }
+          for (var group : minioUsers.draft().list(Kind.GROUP)) {
+            if (isAll ? !((Group) group).attachedPolicies.isEmpty() : groups.contains(group.name)) {
+              result.withArray("groupMappings").add(describe((Group) group));
+            }
+          }
+          for (var name : isAll ? minioUsers.policies().keySet() : policies) {
+            var holders = minioUsers.draft().holdersOf(minioUsers.policyArn(name));
+            if (!holders.isEmpty()) {
+              result.withArray("policyMappings").add(describe(name, holders));
+            }
+          }
+          return result;
+        }));
   }
 
   private static ObjectNode describe(MinioUsers minioUsers, User user) {

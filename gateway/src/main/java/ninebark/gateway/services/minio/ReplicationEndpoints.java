@@ -133,10 +133,9 @@ record ReplicationEndpoints(Index index, ReplicationTargets targets, ReplicatedS
   /** Returns false if this process cannot replicate to the target. */
   private boolean isOnline(MinioCall call, ReplicationTarget target) {
     return targets.progress().failures().get().stream()
-        .noneMatch(
-            failure ->
-                failure.bucket().equals(call.required("bucket"))
-                    && failure.consumer().equals(target.arn()));
+        .noneMatch(failure ->
+            failure.bucket().equals(call.required("bucket"))
+                && failure.consumer().equals(target.arn()));
   }
 
   private ObjectNode describe(MinioCall call, ReplicationTarget target) {

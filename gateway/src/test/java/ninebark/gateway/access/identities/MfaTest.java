@@ -69,12 +69,11 @@ class MfaTest {
       while (true) {
         long step = OneTimeCodes.stepAt(Instant.now());
         try {
-          iam.enableMFADevice(
-              r ->
-                  r.userName(name)
-                      .serialNumber(serial)
-                      .authenticationCode1(OneTimeCodes.code(seed, step - 1))
-                      .authenticationCode2(OneTimeCodes.code(seed, step)));
+          iam.enableMFADevice(r ->
+              r.userName(name)
+                  .serialNumber(serial)
+                  .authenticationCode1(OneTimeCodes.code(seed, step - 1))
+                  .authenticationCode2(OneTimeCodes.code(seed, step)));
           return step;
         } catch (IamException refused) {
           // The first code expires when the next step begins.
@@ -116,12 +115,11 @@ class MfaTest {
   @Test
   void a_policy_can_require_temporary_keys_with_a_code_that_works_once() {
     var ann = Person.create("ann");
-    iam.putUserPolicy(
-        r ->
-            r.userName("ann")
-                .policyName("mfa")
-                .policyDocument(
-                    "{\"Version\":\"2012-10-17\",\"Statement\":{\"Effect\":\"Deny\",\"Action\":\"s3:*\",\"Resource\":\"*\",\"Condition\":{\"BoolIfExists\":{\"aws:MultiFactorAuthPresent\":\"false\"},\"Null\":{\"aws:MultiFactorAuthAge\":\"true\"}}}}"));
+    iam.putUserPolicy(r ->
+        r.userName("ann")
+            .policyName("mfa")
+            .policyDocument(
+                "{\"Version\":\"2012-10-17\",\"Statement\":{\"Effect\":\"Deny\",\"Action\":\"s3:*\",\"Resource\":\"*\",\"Condition\":{\"BoolIfExists\":{\"aws:MultiFactorAuthPresent\":\"false\"},\"Null\":{\"aws:MultiFactorAuthAge\":\"true\"}}}}"));
     try (var s3 = ann.s3();
         var sts = ann.sts()) {
       assertThatThrownBy(s3::listBuckets).hasMessageContaining("explicit deny");
@@ -147,12 +145,11 @@ class MfaTest {
     try (var s3 = ben.s3();
         var root = store.sdk()) {
       root.createBucket(r -> r.bucket("mfa"));
-      s3.putBucketVersioning(
-          r ->
-              r.bucket("mfa")
-                  .mfa(ben.serial() + " " + ben.nextCode())
-                  .versioningConfiguration(
-                      v -> v.status(BucketVersioningStatus.ENABLED).mfaDelete(MFADelete.ENABLED)));
+      s3.putBucketVersioning(r ->
+          r.bucket("mfa")
+              .mfa(ben.serial() + " " + ben.nextCode())
+              .versioningConfiguration(
+                  v -> v.status(BucketVersioningStatus.ENABLED).mfaDelete(MFADelete.ENABLED)));
       assertThat(root.getBucketVersioning(r -> r.bucket("mfa")).mfaDelete())
           .isEqualTo(MFADeleteStatus.ENABLED);
 
@@ -166,35 +163,25 @@ class MfaTest {
             .hasMessageContaining("MFA delete enabled");
       }
       // The code was used already.
-      assertThatThrownBy(
-              () ->
-                  s3.deleteObject(
-                      r ->
-                          r.bucket("mfa")
-                              .key("a")
-                              .versionId(version)
-                              .mfa(ben.serial() + " " + ben.nextCode())))
+      assertThatThrownBy(() ->
+              s3.deleteObject(r ->
+                  r.bucket("mfa")
+                      .key("a")
+                      .versionId(version)
+                      .mfa(ben.serial() + " " + ben.nextCode())))
           .hasMessageContaining("invalid MFA one time pass code");
-      assertThatThrownBy(
-              () ->
-                  root.putBucketVersioning(
-                      r ->
-                          r.bucket("mfa")
-                              .versioningConfiguration(
-                                  v ->
-                                      v.status(BucketVersioningStatus.ENABLED)
-                                          .mfaDelete(MFADelete.DISABLED))))
+      assertThatThrownBy(() ->
+              root.putBucketVersioning(r ->
+                  r.bucket("mfa")
+                      .versioningConfiguration(v ->
+                          v.status(BucketVersioningStatus.ENABLED).mfaDelete(MFADelete.DISABLED))))
           .hasMessageContaining("x-amz-mfa");
       assertThat(root.listObjectVersions(r -> r.bucket("mfa")).versions()).hasSize(1);
 
       var eve = Person.create("eve");
       try (var other = eve.s3()) {
-        other.deleteObject(
-            r ->
-                r.bucket("mfa")
-                    .key("a")
-                    .versionId(version)
-                    .mfa(eve.serial() + " " + eve.nextCode()));
+        other.deleteObject(r ->
+            r.bucket("mfa").key("a").versionId(version).mfa(eve.serial() + " " + eve.nextCode()));
       }
       assertThat(root.listObjectVersions(r -> r.bucket("mfa")).versions()).isEmpty();
     }

@@ -69,14 +69,13 @@ class ReplicatedIdentitiesTest {
     }
 
     void addUser(String name, String... keys) throws IOException {
-      change(
-          draft -> {
-            var user = new User();
-            for (var key : keys) {
-              user.keys.add(key(key));
-            }
-            draft.add(user, name, now);
-          });
+      change(draft -> {
+        var user = new User();
+        for (var key : keys) {
+          user.keys.add(key(key));
+        }
+        draft.add(user, name, now);
+      });
     }
 
     UserKey key(String id) {
@@ -196,13 +195,12 @@ class ReplicatedIdentitiesTest {
   void a_key_stays_revoked_although_the_other_site_has_renamed_its_user() throws Exception {
     first.addUser("anna", "lost", "kept");
     exchange();
-    first.change(
-        draft -> {
-          var anna = (User) draft.edit(Kind.USER, "anna");
-          draft.delete(Kind.USER, "anna");
-          anna.name = "anna2";
-          draft.add(anna);
-        });
+    first.change(draft -> {
+      var anna = (User) draft.edit(Kind.USER, "anna");
+      draft.delete(Kind.USER, "anna");
+      anna.name = "anna2";
+      draft.add(anna);
+    });
     second.changeUser("anna", user -> user.keys.removeIf(key -> key.id().equals("lost")));
     exchange();
     for (var site : List.of(first, second)) {
@@ -282,20 +280,19 @@ class ReplicatedIdentitiesTest {
   }
 
   private static void changePolicy(Site site, int at, int step, Random random) throws IOException {
-    site.change(
-        draft -> {
-          var name = "policy-" + at;
-          if (!draft.has(Kind.POLICY, name)) {
-            var policy = new ManagedPolicy();
-            policy.replaceDocument("text " + step, "", site.now);
-            draft.add(policy, name, site.now);
-          } else if (random.nextInt(3) == 0) {
-            draft.delete(Kind.POLICY, name);
-          } else {
-            ((ManagedPolicy) draft.edit(Kind.POLICY, name))
-                .replaceDocument("text " + step, "", site.now);
-          }
-        });
+    site.change(draft -> {
+      var name = "policy-" + at;
+      if (!draft.has(Kind.POLICY, name)) {
+        var policy = new ManagedPolicy();
+        policy.replaceDocument("text " + step, "", site.now);
+        draft.add(policy, name, site.now);
+      } else if (random.nextInt(3) == 0) {
+        draft.delete(Kind.POLICY, name);
+      } else {
+        ((ManagedPolicy) draft.edit(Kind.POLICY, name))
+            .replaceDocument("text " + step, "", site.now);
+      }
+    });
   }
 
   /** Creates, changes or removes a user. Each name is created at one site only. */
@@ -326,11 +323,10 @@ class ReplicatedIdentitiesTest {
               }
             }
             case 2 ->
-                user.keys.replaceAll(
-                    key -> {
-                      revoked.add(key.id());
-                      return key.withActive(false);
-                    });
+                user.keys.replaceAll(key -> {
+                  revoked.add(key.id());
+                  return key.withActive(false);
+                });
             case 3 -> user.groups.add("group-" + random.nextInt(3));
             case 4 -> user.groups.clear();
             default -> user.tags.put("tag-" + random.nextInt(3), "" + step);

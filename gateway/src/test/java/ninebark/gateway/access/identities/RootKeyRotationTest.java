@@ -109,27 +109,25 @@ class RootKeyRotationTest {
     assertThat(other.destinations()).containsEntry("queue", "declaration");
     var old = new SecretBox(FIRST);
     var sealed =
-        rotating.commit(
-            base ->
-                new Change<>(
-                    base.rows().values().stream()
-                        .flatMap(row -> row.accessKeys().stream())
-                        .map(IamResource.UserKey::sealedSecret)
-                        .toList(),
-                    Map.of()));
+        rotating.commit(base ->
+            new Change<>(
+                base.rows().values().stream()
+                    .flatMap(row -> row.accessKeys().stream())
+                    .map(IamResource.UserKey::sealedSecret)
+                    .toList(),
+                Map.of()));
     assertThat(sealed)
         .hasSize(SECRETS - 2)
         .allMatch(text -> old.open(SecretBox.Purpose.ACCESS_KEY, text).isEmpty());
     var seed =
-        rotating.commit(
-            base ->
-                new Change<>(
-                    base.rows().values().stream()
-                        .filter(IamResource.MfaDevice.class::isInstance)
-                        .map(row -> ((IamResource.MfaDevice) row).sealedSeed)
-                        .findFirst()
-                        .orElseThrow(),
-                    Map.of()));
+        rotating.commit(base ->
+            new Change<>(
+                base.rows().values().stream()
+                    .filter(IamResource.MfaDevice.class::isInstance)
+                    .map(row -> ((IamResource.MfaDevice) row).sealedSeed)
+                    .findFirst()
+                    .orElseThrow(),
+                Map.of()));
     assertThat(old.open(SecretBox.Purpose.MFA_SEED, seed)).isEmpty();
     assertThat(new SecretBox(keys).open(SecretBox.Purpose.MFA_SEED, seed)).contains("seed");
   }
@@ -141,12 +139,11 @@ class RootKeyRotationTest {
     addUsers(interrupted, keys);
     var created = RootKeys.Version.random();
     var _ =
-        interrupted.commit(
-            base ->
-                new Change<>(
-                    created,
-                    RootKeyRotation.row(
-                        base.rootKeys().withNew(new SecretBox(keys), List.of(created), now))));
+        interrupted.commit(base ->
+            new Change<>(
+                created,
+                RootKeyRotation.row(
+                    base.rootKeys().withNew(new SecretBox(keys), List.of(created), now))));
 
     var other = gateway(RootKeys.of(FIRST));
     assertThat(secrets(other)).hasSize(USERS);

@@ -254,7 +254,8 @@ class GrantsTest {
     var text =
         """
         {"Statement": [{"Sid": "old", "Principal": {"AWS": ["%s", "k\\u0065pt"]}},
-         {"NotPrincipal" : "%s", "Condition": {"StringEquals": {"aws:username": ["old"]}}}]}""";
+         {"NotPrincipal" : "%s", "Condition": {"StringEquals": {"aws:username": ["old"]}}}]}\
+        """;
 
     assertThat(
             PrincipalText.replace(

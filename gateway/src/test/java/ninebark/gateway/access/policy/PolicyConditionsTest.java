@@ -22,7 +22,8 @@ class PolicyConditionsTest {
         PolicyKind.BUCKET,
         """
         {'Version':'2012-10-17','Statement':{'Effect':'Allow','Principal':'*','Action':'s3:GetObject',
-        'Resource':'arn:aws:s3:::bucket/*','Condition':{%s}}}"""
+        'Resource':'arn:aws:s3:::bucket/*','Condition':{%s}}}\
+        """
             .formatted(conditions)
             .replace('\'', '"'));
   }

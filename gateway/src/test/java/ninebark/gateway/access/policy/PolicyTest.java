@@ -202,15 +202,14 @@ class PolicyTest {
         };
     var named =
         Arrays.stream(names.split(" "))
-            .map(
-                name ->
-                    switch (name) {
-                      case "user" -> "U";
-                      case "other" -> "O";
-                      case "role" -> "R";
-                      case "session" -> session;
-                      default -> "1";
-                    })
+            .map(name ->
+                switch (name) {
+                  case "user" -> "U";
+                  case "other" -> "O";
+                  case "role" -> "R";
+                  case "session" -> session;
+                  default -> "1";
+                })
             .collect(Collectors.joining("','"));
     var policy =
         Policy.KIND

@@ -116,20 +116,19 @@ class SignedVectorsTest {
       request.putHeader("Content-Type", "text/plain");
       var signed =
           AwsV4HttpSigner.create()
-              .sign(
-                  sign ->
-                      sign.identity(
-                              AwsCredentialsIdentity.create(
-                                  SignedVectors.ACCESS_KEY, SignedVectors.SECRET))
-                          .request(request.build())
-                          .putProperty(AwsV4FamilyHttpSigner.SERVICE_SIGNING_NAME, "s3")
-                          .putProperty(AwsV4HttpSigner.REGION_NAME, "eu-west-1")
-                          .putProperty(AwsV4FamilyHttpSigner.DOUBLE_URL_ENCODE, false)
-                          .putProperty(AwsV4FamilyHttpSigner.NORMALIZE_PATH, false)
-                          .putProperty(AwsV4FamilyHttpSigner.PAYLOAD_SIGNING_ENABLED, false)
-                          .putProperty(
-                              HttpSigner.SIGNING_CLOCK,
-                              Clock.fixed(SignedVectors.SIGNED_AT, ZoneOffset.UTC)))
+              .sign(sign ->
+                  sign.identity(
+                          AwsCredentialsIdentity.create(
+                              SignedVectors.ACCESS_KEY, SignedVectors.SECRET))
+                      .request(request.build())
+                      .putProperty(AwsV4FamilyHttpSigner.SERVICE_SIGNING_NAME, "s3")
+                      .putProperty(AwsV4HttpSigner.REGION_NAME, "eu-west-1")
+                      .putProperty(AwsV4FamilyHttpSigner.DOUBLE_URL_ENCODE, false)
+                      .putProperty(AwsV4FamilyHttpSigner.NORMALIZE_PATH, false)
+                      .putProperty(AwsV4FamilyHttpSigner.PAYLOAD_SIGNING_ENABLED, false)
+                      .putProperty(
+                          HttpSigner.SIGNING_CLOCK,
+                          Clock.fixed(SignedVectors.SIGNED_AT, ZoneOffset.UTC)))
               .request();
       var headers = Headers.builder();
       signed.forEachHeader((name, values) -> values.forEach(value -> headers.add(name, value)));

@@ -120,14 +120,13 @@ class DestinationConfigTest {
             .getServerSocketFactory()
             .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Thread.ofVirtual()
-          .start(
-              () -> {
-                try (var socket = server.accept()) {
-                  var _ = socket.getInputStream().read();
-                } catch (IOException refused) {
-                  // The client ends the connection.
-                }
-              });
+          .start(() -> {
+            try (var socket = server.accept()) {
+              var _ = socket.getInputStream().read();
+            } catch (IOException refused) {
+              // The client ends the connection.
+            }
+          });
       try (var socket =
           (SSLSocket)
               config.tls().getSocketFactory().createSocket("localhost", server.getLocalPort())) {
@@ -168,18 +167,18 @@ class DestinationConfigTest {
       delimiter = '|',
       textBlock =
           """
-      config.providers | s3cret
-      client.id | ${file:s3cret}
-      interceptor.classes | s3cret
-      metric.reporters | s3cret
-      bootstrap.servers | s3cret:1
-      acks | 0
-      ssl.keystore.location | /etc/s3cret
-      sasl.mechanism | OAUTHBEARER
-      sasl.oauthbearer.token.endpoint.url | file:/s3cret
-      sasl.jaas.config | com.sun.security.auth.module.JndiLoginModule required user.provider.url="ldap://s3cret";
-      sasl.jaas.config | org.apache.kafka.common.security.plain.PlainLoginModule required password="s3cret"; a.B required;
-      """)
+          config.providers | s3cret
+          client.id | ${file:s3cret}
+          interceptor.classes | s3cret
+          metric.reporters | s3cret
+          bootstrap.servers | s3cret:1
+          acks | 0
+          ssl.keystore.location | /etc/s3cret
+          sasl.mechanism | OAUTHBEARER
+          sasl.oauthbearer.token.endpoint.url | file:/s3cret
+          sasl.jaas.config | com.sun.security.auth.module.JndiLoginModule required user.provider.url="ldap://s3cret";
+          sasl.jaas.config | org.apache.kafka.common.security.plain.PlainLoginModule required password="s3cret"; a.B required;
+          """)
   void kafka_gets_no_property_that_reads_files_loads_classes_or_loses_events(
       String name, String value) {
     assertThatThrownBy(() -> kafka(name, value))
@@ -193,11 +192,11 @@ class DestinationConfigTest {
       delimiter = '|',
       textBlock =
           """
-      security.protocol | SASL_SSL
-      sasl.jaas.config | org.apache.kafka.common.security.scram.ScramLoginModule required username="a" password="b;\\"c";
-      ssl.truststore.certificates | -----BEGIN CERTIFICATE----- AAAA -----END CERTIFICATE-----
-      compression.type | zstd
-      """)
+          security.protocol | SASL_SSL
+          sasl.jaas.config | org.apache.kafka.common.security.scram.ScramLoginModule required username="a" password="b;\\"c";
+          ssl.truststore.certificates | -----BEGIN CERTIFICATE----- AAAA -----END CERTIFICATE-----
+          compression.type | zstd
+          """)
   void kafka_gets_the_properties_for_tls_and_passwords(String name, String value) {
     assertThat(kafka(name, value).properties()).containsEntry(name, value);
   }

@@ -60,17 +60,16 @@ class HostileBrokerTest {
   }
 
   private Destination destination(String scheme, Map<String, String> properties, Broker broker) {
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            while (true) {
-              var socket = server.accept();
-              Thread.startVirtualThread(() -> serve(socket, broker));
-            }
-          } catch (IOException _) {
-            // The test has ended.
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        while (true) {
+          var socket = server.accept();
+          Thread.startVirtualThread(() -> serve(socket, broker));
+        }
+      } catch (IOException _) {
+        // The test has ended.
+      }
+    });
     return new Destination(
         new DestinationConfig(
             scheme + "://127.0.0.1:" + server.getLocalPort(),
@@ -109,14 +108,13 @@ class HostileBrokerTest {
   private void assertCutOff(Destination destination) throws Exception {
     try (destination) {
       var sender =
-          Thread.startVirtualThread(
-              () -> {
-                try {
-                  destination.send("id", "key", EVENT);
-                } catch (IOException | InterruptedException _) {
-                  // Expected. Some libraries retry until their timeout.
-                }
-              });
+          Thread.startVirtualThread(() -> {
+            try {
+              destination.send("id", "key", EVENT);
+            } catch (IOException | InterruptedException _) {
+              // Expected. Some libraries retry until their timeout.
+            }
+          });
       boolean isRead = tookAll.get();
       sender.interrupt();
       assertThat(isRead).as("the client has read the huge response").isFalse();

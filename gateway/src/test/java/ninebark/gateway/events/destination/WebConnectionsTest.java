@@ -69,33 +69,28 @@ class WebConnectionsTest {
     var left = List.of(responses).iterator();
     responder =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  for (int number = 1; left.hasNext(); number++) {
-                    try (var socket = server.accept()) {
-                      var in =
-                          new BufferedReader(
-                              new InputStreamReader(
-                                  socket.getInputStream(), StandardCharsets.ISO_8859_1));
-                      for (var response = left.next();
-                          !response.isEmpty();
-                          response = left.next()) {
-                        if (in.lines().noneMatch(String::isEmpty)) {
-                          return;
-                        }
-                        assertThat(in.read()).isEqualTo('{');
-                        assertThat(in.read()).isEqualTo('}');
-                        connections.add(number);
-                        Pace.pause(pause);
-                        socket
-                            .getOutputStream()
-                            .write(response.getBytes(StandardCharsets.ISO_8859_1));
-                      }
-                    } catch (IOException | UncheckedIOException gone) {
+            .start(() -> {
+              for (int number = 1; left.hasNext(); number++) {
+                try (var socket = server.accept()) {
+                  var in =
+                      new BufferedReader(
+                          new InputStreamReader(
+                              socket.getInputStream(), StandardCharsets.ISO_8859_1));
+                  for (var response = left.next(); !response.isEmpty(); response = left.next()) {
+                    if (in.lines().noneMatch(String::isEmpty)) {
                       return;
                     }
+                    assertThat(in.read()).isEqualTo('{');
+                    assertThat(in.read()).isEqualTo('}');
+                    connections.add(number);
+                    Pace.pause(pause);
+                    socket.getOutputStream().write(response.getBytes(StandardCharsets.ISO_8859_1));
                   }
-                });
+                } catch (IOException | UncheckedIOException gone) {
+                  return;
+                }
+              }
+            });
   }
 
   private WebConnections open(Duration timeout) {
@@ -193,14 +188,13 @@ class WebConnectionsTest {
     respond("HTTP/1.0 200 OK\r\n\r\n", "", OK, "");
     var client = open(Duration.ofSeconds(10));
 
-    assertThatThrownBy(
-            () ->
-                client.postEach(
-                    REQUEST,
-                    _ -> {
-                      client.close();
-                      return Optional.of(REQUEST);
-                    }))
+    assertThatThrownBy(() ->
+            client.postEach(
+                REQUEST,
+                _ -> {
+                  client.close();
+                  return Optional.of(REQUEST);
+                }))
         .hasMessage("the connections were closed");
   }
 
@@ -220,15 +214,14 @@ class WebConnectionsTest {
     var hasReturned = new CompletableFuture<Boolean>();
     var responseCount = new AtomicInteger();
     try (var client = open(Duration.ofSeconds(10))) {
-      assertThatThrownBy(
-              () ->
-                  client.postEach(
-                      REQUEST,
-                      _ -> {
-                        responseCount.incrementAndGet();
-                        caller.interrupt();
-                        return hasReturned.thenApply(_ -> Optional.of(REQUEST)).join();
-                      }))
+      assertThatThrownBy(() ->
+              client.postEach(
+                  REQUEST,
+                  _ -> {
+                    responseCount.incrementAndGet();
+                    caller.interrupt();
+                    return hasReturned.thenApply(_ -> Optional.of(REQUEST)).join();
+                  }))
           .isInstanceOf(InterruptedException.class);
       hasReturned.complete(true);
       responder.join();

@@ -121,18 +121,17 @@ class ChangeSenderTest {
       last += writesBeforeRead;
       return LongStream.rangeClosed(Math.max(after, state().removed()) + 1, last)
           .limit(limit)
-          .mapToObj(
-              sequence ->
-                  new Change(
-                      sequence,
-                      Change.Kind.DELETE,
-                      new ObjectKey(key(sequence)),
-                      VersionId.NULL,
-                      Optional.empty(),
-                      0,
-                      Instant.EPOCH,
-                      Optional.empty(),
-                      Optional.empty()))
+          .mapToObj(sequence ->
+              new Change(
+                  sequence,
+                  Change.Kind.DELETE,
+                  new ObjectKey(key(sequence)),
+                  VersionId.NULL,
+                  Optional.empty(),
+                  0,
+                  Instant.EPOCH,
+                  Optional.empty(),
+                  Optional.empty()))
           .toList();
     }
 
@@ -251,14 +250,13 @@ class ChangeSenderTest {
   /** Lists the feeds for the sender again and again, until a condition holds. */
   private void sendUntil(BooleanSupplier condition) {
     sender.setLeader(() -> true);
-    Waiting.await(
-        () -> {
-          if (condition.getAsBoolean()) {
-            return true;
-          }
-          sender.send(list());
-          return false;
-        });
+    Waiting.await(() -> {
+      if (condition.getAsBoolean()) {
+        return true;
+      }
+      sender.send(list());
+      return false;
+    });
   }
 
   private boolean hasReceived(Feed feed, long sequence) {
@@ -312,11 +310,10 @@ class ChangeSenderTest {
     feed.write(1);
     sender.setLeader(() -> true);
 
-    Waiting.await(
-        () -> {
-          sender.send(old);
-          return hasReceived(feed, 11) || misses.size() != 1;
-        });
+    Waiting.await(() -> {
+      sender.send(old);
+      return hasReceived(feed, 11) || misses.size() != 1;
+    });
 
     assertThat(misses).hasSize(1);
     assertThat(received).contains(feed.key(11));

@@ -108,13 +108,8 @@ class XmlTest {
     // Characters outside XML are excluded here; their escaped form is tested below.
     var legal = new StringBuilder();
     text.codePoints()
-        .filter(
-            c ->
-                c >= 0x20
-                    && c != 0x7F
-                    && !(c >= 0xD800 && c < 0xE000)
-                    && c != 0xFFFE
-                    && c != 0xFFFF)
+        .filter(c ->
+            c >= 0x20 && c != 0x7F && !(c >= 0xD800 && c < 0xE000) && c != 0xFFFE && c != 0xFFFF)
         .forEach(legal::appendCodePoint);
     var bytes = XmlWriter.document("Root", 8).text("Key", legal.toString()).close("Root").bytes();
     var parsed =

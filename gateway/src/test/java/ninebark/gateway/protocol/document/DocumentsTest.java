@@ -100,10 +100,9 @@ class DocumentsTest {
   @CsvSource({"128,256,taken", "129,1,InvalidTag", "1,257,InvalidTag"})
   void keys_and_values_of_tags_have_maximum_lengths(int key, int value, String expected) {
     assertThat(
-            refusal(
-                () -> {
-                  var _ = TagSet.checked("k".repeat(key), "v".repeat(value));
-                }))
+            refusal(() -> {
+              var _ = TagSet.checked("k".repeat(key), "v".repeat(value));
+            }))
         .isEqualTo(expected);
   }
 

@@ -114,9 +114,8 @@ class PostPolicyTest {
   @Test
   void the_error_names_the_failed_condition() {
     assertThat(
-            outcome(
-                () ->
-                    of("[\"starts-with\", \"$key\", \"user/\"]").check(fields("key=x"), "b", NOW)))
+            outcome(() ->
+                of("[\"starts-with\", \"$key\", \"user/\"]").check(fields("key=x"), "b", NOW)))
         .isEqualTo(FAILED + "[\"starts-with\",\"$key\",\"user/\"]");
   }
 

@@ -46,20 +46,18 @@ class ConditionalHeadersTest {
     return Arrays.stream(S3Operation.values())
         .filter(each -> each.method() != S3Operation.Method.GET)
         .filter(each -> each.method() != S3Operation.Method.HEAD)
-        .filter(
-            each ->
-                !List.of(
-                        S3Operation.PUT_OBJECT,
-                        S3Operation.COPY_OBJECT,
-                        S3Operation.CREATE_MULTIPART_UPLOAD,
-                        S3Operation.COMPLETE_MULTIPART_UPLOAD,
-                        S3Operation.RENAME_OBJECT,
-                        S3Operation.DELETE_OBJECT)
-                    .contains(each))
-        .flatMap(
-            each ->
-                Stream.of("if-match", "if-none-match", "if-modified-since", "if-unmodified-since")
-                    .map(name -> Arguments.of(each, name)));
+        .filter(each ->
+            !List.of(
+                    S3Operation.PUT_OBJECT,
+                    S3Operation.COPY_OBJECT,
+                    S3Operation.CREATE_MULTIPART_UPLOAD,
+                    S3Operation.COMPLETE_MULTIPART_UPLOAD,
+                    S3Operation.RENAME_OBJECT,
+                    S3Operation.DELETE_OBJECT)
+                .contains(each))
+        .flatMap(each ->
+            Stream.of("if-match", "if-none-match", "if-modified-since", "if-unmodified-since")
+                .map(name -> Arguments.of(each, name)));
   }
 
   @ParameterizedTest

@@ -124,20 +124,17 @@ class SourceStreamTest {
       var source = client(server);
       var copy =
           Thread.ofVirtual()
-              .start(
-                  () ->
-                      assertThatThrownBy(
+              .start(() ->
+                  assertThatThrownBy(() ->
+                          target.send(
+                              "PUT",
+                              "/bucket/copy",
+                              Headers.EMPTY,
                               () ->
-                                  target.send(
-                                      "PUT",
-                                      "/bucket/copy",
-                                      Headers.EMPTY,
-                                      () ->
-                                          ObjectUpload.stream(
-                                              () -> stream(source, LARGE, Duration.ofMinutes(1)),
-                                              LARGE),
-                                      HttpResponse.BodyHandlers.discarding()))
-                          .isInstanceOf(InterruptedException.class));
+                                  ObjectUpload.stream(
+                                      () -> stream(source, LARGE, Duration.ofMinutes(1)), LARGE),
+                              HttpResponse.BodyHandlers.discarding()))
+                      .isInstanceOf(InterruptedException.class));
       isUploading.await();
       copy.interrupt();
       copy.join();

@@ -45,27 +45,23 @@ class ConsoleLoginTest {
         new CodeLoginConfig(
             provider.issuer(), TestProvider.CLIENT, Optional.of("secret of the console"), role);
     store =
-        TestStore.start(
-            was ->
-                Changed.with(
-                    Changed.with(was, "openid", Optional.of(config)),
-                    "openidRoutes",
-                    List.of(route)));
+        TestStore.start(was ->
+            Changed.with(
+                Changed.with(was, "openid", Optional.of(config)), "openidRoutes", List.of(route)));
     admin = store.admin(Map.of());
     try (var iam = store.iam()) {
       var arn =
           iam.createOpenIDConnectProvider(
                   r -> r.url(provider.issuer()).clientIDList(TestProvider.CLIENT))
               .openIDConnectProviderArn();
-      iam.createRole(
-          r ->
-              r.roleName("staff")
-                  .assumeRolePolicyDocument(
-                      """
-                      {"Version":"2012-10-17","Statement":{"Effect":"Allow",
-                        "Principal":{"Federated":"%s"},"Action":"sts:AssumeRoleWithWebIdentity"}}\
-                      """
-                          .formatted(arn)));
+      iam.createRole(r ->
+          r.roleName("staff")
+              .assumeRolePolicyDocument(
+                  """
+                  {"Version":"2012-10-17","Statement":{"Effect":"Allow",
+                    "Principal":{"Federated":"%s"},"Action":"sts:AssumeRoleWithWebIdentity"}}\
+                  """
+                      .formatted(arn)));
     }
   }
 
@@ -125,9 +121,8 @@ class ConsoleLoginTest {
             post(Map.of("code", "code of ann", "verifier", other.verifier())));
 
     assertThat(responses)
-        .allSatisfy(
-            response ->
-                assertThat(response.headers().map())
-                    .doesNotContainKeys(Console.LOGIN_HEADER, "set-cookie", "location"));
+        .allSatisfy(response ->
+            assertThat(response.headers().map())
+                .doesNotContainKeys(Console.LOGIN_HEADER, "set-cookie", "location"));
   }
 }

@@ -179,11 +179,10 @@ class IamTest {
   void a_policy_for_all_buckets_allows_listing_them() {
     var eve = s3(user("eve-lists"));
     assertDenied(eve::listBuckets, "s3:ListAllMyBuckets");
-    iam.putUserPolicy(
-        r ->
-            r.userName("eve-lists")
-                .policyName("list")
-                .policyDocument(statement("Allow", "s3:ListAllMyBuckets", "arn:aws:s3:::*")));
+    iam.putUserPolicy(r ->
+        r.userName("eve-lists")
+            .policyName("list")
+            .policyDocument(statement("Allow", "s3:ListAllMyBuckets", "arn:aws:s3:::*")));
     assertThat(eve.listBuckets().buckets()).isNotEmpty();
   }
 
@@ -200,22 +199,20 @@ class IamTest {
     assertDenied(() -> put(ann, "in/b"), "because no identity-based policy allows");
 
     iam.createGroup(r -> r.groupName("writers"));
-    iam.putGroupPolicy(
-        r ->
-            r.groupName("writers")
-                .policyName("own-folder")
-                .policyDocument(
-                    statement(
-                        "Allow", "s3:PutObject", "arn:aws:s3:::" + BUCKET + "/${aws:username}/*")));
+    iam.putGroupPolicy(r ->
+        r.groupName("writers")
+            .policyName("own-folder")
+            .policyDocument(
+                statement(
+                    "Allow", "s3:PutObject", "arn:aws:s3:::" + BUCKET + "/${aws:username}/*")));
     iam.addUserToGroup(r -> r.groupName("writers").userName("ann"));
     put(ann, "ann/a");
     assertDenied(() -> put(ann, "ben/a"), "because no identity-based policy allows");
 
-    iam.putUserPolicy(
-        r ->
-            r.userName("ann")
-                .policyName("no-reading")
-                .policyDocument(statement("Deny", "s3:GetObject", "*")));
+    iam.putUserPolicy(r ->
+        r.userName("ann")
+            .policyName("no-reading")
+            .policyDocument(statement("Deny", "s3:GetObject", "*")));
     assertDenied(() -> get(ann), "with an explicit deny");
   }
 
@@ -225,16 +222,15 @@ class IamTest {
     root.createBucket(r -> r.bucket("moved"));
     iam.putUserPolicy(
         r -> r.userName("mover").policyName("s3").policyDocument(statement("Allow", "s3:*", "*")));
-    root.putBucketPolicy(
-        r ->
-            r.bucket("moved")
-                .policy(
-                    """
-                    {"Version": "2012-10-17", "Statement": {"Effect": "Allow", "Action": "*",
-                     "Principal": {"AWS": "arn:aws:iam::%s:user/mover"},
-                     "Resource": "arn:aws:s3:::moved/*"}}
-                    """
-                        .formatted(ROOT)));
+    root.putBucketPolicy(r ->
+        r.bucket("moved")
+            .policy(
+                """
+                {"Version": "2012-10-17", "Statement": {"Effect": "Allow", "Action": "*",
+                 "Principal": {"AWS": "arn:aws:iam::%s:user/mover"},
+                 "Resource": "arn:aws:s3:::moved/*"}}
+                """
+                    .formatted(ROOT)));
     var time = "2020-01-02T03:04:05Z";
     Runnable put =
         () ->
@@ -247,12 +243,10 @@ class IamTest {
                 RequestBody.fromString("x"));
     assertDenied(put, "ninebark:ImportVersions");
 
-    iam.putUserPolicy(
-        r ->
-            r.userName("mover")
-                .policyName("import")
-                .policyDocument(
-                    statement("Allow", "ninebark:ImportVersions", "arn:aws:s3:::moved/*")));
+    iam.putUserPolicy(r ->
+        r.userName("mover")
+            .policyName("import")
+            .policyDocument(statement("Allow", "ninebark:ImportVersions", "arn:aws:s3:::moved/*")));
     put.run();
     assertThat(root.listObjectsV2(r -> r.bucket("moved")).contents().getFirst().lastModified())
         .isEqualTo(time);
@@ -261,9 +255,8 @@ class IamTest {
   @Test
   void a_boundary_limits_what_other_policies_allow() {
     var policy =
-        iam.createPolicy(
-                r ->
-                    r.policyName("reading-only").policyDocument(statement("Allow", "s3:Get*", "*")))
+        iam.createPolicy(r ->
+                r.policyName("reading-only").policyDocument(statement("Allow", "s3:Get*", "*")))
             .policy();
     var ben = s3(user("ben"));
     iam.attachUserPolicy(r -> r.userName("ben").policyArn(S3_FULL));
@@ -287,17 +280,13 @@ class IamTest {
         .isInstanceOf(StsException.class)
         .hasMessageContaining("not authorized to perform: sts:AssumeRole");
 
-    iam.putUserPolicy(
-        r ->
-            r.userName("cat")
-                .policyName("assume")
-                .policyDocument(statement("Allow", "sts:AssumeRole", role)));
+    iam.putUserPolicy(r ->
+        r.userName("cat")
+            .policyName("assume")
+            .policyDocument(statement("Allow", "sts:AssumeRole", role)));
     var session =
-        sts.assumeRole(
-            r ->
-                r.roleArn(role)
-                    .roleSessionName("s")
-                    .policy(statement("Allow", "s3:GetObject", "*")));
+        sts.assumeRole(r ->
+            r.roleArn(role).roleSessionName("s").policy(statement("Allow", "s3:GetObject", "*")));
     var credentials = session(session.credentials());
     assertThat(sts(credentials).getCallerIdentity().arn())
         .isEqualTo("arn:aws:sts::" + ROOT + ":assumed-role/reader/s");
@@ -320,32 +309,29 @@ class IamTest {
     var dan = s3(user("dan"));
     var other = store.sdk(TestStore.OTHER_ACCESS_KEY, TestStore.OTHER_SECRET_KEY);
     var resource = "arn:aws:s3:::" + BUCKET + "/by-policy/*";
-    root.putBucketPolicy(
-        r ->
-            r.bucket(BUCKET)
-                .policy(
-                    """
-                    {"Version":"2012-10-17","Statement":[
-                      {"Effect":"Allow","Action":"s3:PutObject","Resource":"%s","Principal":{"AWS":
-                        ["arn:aws:iam::%s:user/dan","%s"]}}]}\
-                    """
-                        .formatted(resource, ROOT, TestStore.OTHER.number())));
+    root.putBucketPolicy(r ->
+        r.bucket(BUCKET)
+            .policy(
+                """
+                {"Version":"2012-10-17","Statement":[
+                  {"Effect":"Allow","Action":"s3:PutObject","Resource":"%s","Principal":{"AWS":
+                    ["arn:aws:iam::%s:user/dan","%s"]}}]}\
+                """
+                    .formatted(resource, ROOT, TestStore.OTHER.number())));
     try {
       put(dan, "by-policy/a");
       put(other, "by-policy/b");
       assertDenied(() -> put(dan, "in/e"), "because no identity-based policy allows");
       assertDenied(() -> put(other, "in/e"), "Access Denied");
-      assertThatThrownBy(
-              () ->
-                  root.putBucketPolicy(
-                      r ->
-                          r.bucket(BUCKET)
-                              .policy(
-                                  """
-                                  {"Statement":{"Effect":"Allow","Action":"s3:*","Resource":"%s",
-                                    "Principal":{"AWS":"arn:aws:iam::%s:user/missing"}}}\
-                                  """
-                                      .formatted(resource, ROOT))))
+      assertThatThrownBy(() ->
+              root.putBucketPolicy(r ->
+                  r.bucket(BUCKET)
+                      .policy(
+                          """
+                          {"Statement":{"Effect":"Allow","Action":"s3:*","Resource":"%s",
+                            "Principal":{"AWS":"arn:aws:iam::%s:user/missing"}}}\
+                          """
+                              .formatted(resource, ROOT))))
           .hasMessageContaining("Invalid principal");
     } finally {
       root.deleteBucketPolicy(r -> r.bucket(BUCKET));
@@ -373,12 +359,9 @@ class IamTest {
       assertThat(root.getBucketPolicy(r -> r.bucket(BUCKET)).policy())
           .isEqualTo(policy.replace(arn, id));
       try (var sts = sts(second)) {
-        assertThatThrownBy(
-                () ->
-                    sts.assumeRole(
-                        r ->
-                            r.roleArn("arn:aws:iam::" + ROOT + ":role/for-gus")
-                                .roleSessionName("s")))
+        assertThatThrownBy(() ->
+                sts.assumeRole(
+                    r -> r.roleArn("arn:aws:iam::" + ROOT + ":role/for-gus").roleSessionName("s")))
             .hasMessageContaining("not authorized");
       }
     } finally {
@@ -390,10 +373,8 @@ class IamTest {
   void temporary_keys_end_with_the_key_that_requested_them() {
     var permanent = user("fay");
     iam.attachUserPolicy(r -> r.userName("fay").policyArn(S3_READ_ONLY));
-    iam.createRole(
-        r ->
-            r.roleName("lent")
-                .assumeRolePolicyDocument(trust("arn:aws:iam::" + ROOT + ":user/fay")));
+    iam.createRole(r ->
+        r.roleName("lent").assumeRolePolicyDocument(trust("arn:aws:iam::" + ROOT + ":user/fay")));
     iam.attachRolePolicy(r -> r.roleName("lent").policyArn(S3_READ_ONLY));
     try (var sts = sts(permanent)) {
       var own = s3(session(sts.getSessionToken().credentials()));
@@ -433,18 +414,15 @@ class IamTest {
       var placeholder =
           s3(
               session(
-                  sts.assumeRole(
-                          r ->
-                              r.roleArn("arn:xxx:xxx:xxx:xxxx")
-                                  .roleSessionName("anything")
-                                  .policy(statement("Allow", "s3:ListBucket", "*")))
+                  sts.assumeRole(r ->
+                          r.roleArn("arn:xxx:xxx:xxx:xxxx")
+                              .roleSessionName("anything")
+                              .policy(statement("Allow", "s3:ListBucket", "*")))
                       .credentials()));
       assertDenied(() -> get(placeholder), "because no session policy allows");
       assertDenied(() -> put(placeholder, "in/a"), "because no identity-based policy allows");
-      assertThatThrownBy(
-              () ->
-                  sts.assumeRole(
-                      r -> r.roleArn("arn:aws:iam::1:role/mistyped").roleSessionName("s")))
+      assertThatThrownBy(() ->
+              sts.assumeRole(r -> r.roleArn("arn:aws:iam::1:role/mistyped").roleSessionName("s")))
           .hasMessageContaining("not authorized to perform: sts:AssumeRole");
     }
     try (var sts = sts(AwsBasicCredentials.create(TestStore.ACCESS_KEY, TestStore.SECRET_KEY))) {
@@ -466,17 +444,15 @@ class IamTest {
       assertThatThrownBy(() -> sts.getFederationToken(r -> r.name("guest")))
           .isInstanceOfSatisfying(
               StsException.class, denied -> assertThat(denied.statusCode()).isEqualTo(403));
-      iam.putUserPolicy(
-          r ->
-              r.userName("portal")
-                  .policyName("federation")
-                  .policyDocument(statement("Allow", "sts:GetFederationToken", "*")));
+      iam.putUserPolicy(r ->
+          r.userName("portal")
+              .policyName("federation")
+              .policyDocument(statement("Allow", "sts:GetFederationToken", "*")));
       var issued =
-          sts.getFederationToken(
-              r ->
-                  r.name("guest")
-                      .policyArns(List.of(PolicyDescriptorType.builder().arn(S3_FULL).build()))
-                      .durationSeconds(900));
+          sts.getFederationToken(r ->
+              r.name("guest")
+                  .policyArns(List.of(PolicyDescriptorType.builder().arn(S3_FULL).build()))
+                  .durationSeconds(900));
       assertThat(issued.federatedUser().arn())
           .isEqualTo("arn:aws:sts::" + ROOT + ":federated-user/guest");
       var guest = s3(session(issued.credentials()));
@@ -510,13 +486,11 @@ class IamTest {
               .tags(List.of(Tag.builder().key("team").value("blue").build()))
               .build();
       assertThatThrownBy(() -> sts.assumeRole(request)).hasMessageContaining("not authorized");
-      iam.updateAssumeRolePolicy(
-          r ->
-              r.roleName("tagged")
-                  .policyDocument(
-                      trust(arn)
-                          .replace(
-                              "\"sts:AssumeRole\"", "[\"sts:AssumeRole\",\"sts:TagSession\"]")));
+      iam.updateAssumeRolePolicy(r ->
+          r.roleName("tagged")
+              .policyDocument(
+                  trust(arn)
+                      .replace("\"sts:AssumeRole\"", "[\"sts:AssumeRole\",\"sts:TagSession\"]")));
       assertThat(sts.assumeRole(request).credentials().sessionToken()).isNotEmpty();
     }
   }
@@ -531,17 +505,15 @@ class IamTest {
     iam.createGroup(r -> r.groupName("readers"));
     iam.attachGroupPolicy(r -> r.groupName("readers").policyArn(S3_READ_ONLY));
     iam.addUserToGroup(r -> r.groupName("readers").userName("simulated"));
-    iam.putUserPolicy(
-        r ->
-            r.userName("simulated")
-                .policyName("no-secrets")
-                .policyDocument(statement("Deny", "s3:*", "arn:aws:s3:::shared/secret/*")));
+    iam.putUserPolicy(r ->
+        r.userName("simulated")
+            .policyName("no-secrets")
+            .policyDocument(statement("Deny", "s3:*", "arn:aws:s3:::shared/secret/*")));
     var results =
-        iam.simulatePrincipalPolicy(
-                r ->
-                    r.policySourceArn("arn:aws:iam::" + ROOT + ":user/simulated")
-                        .actionNames("s3:GetObject", "s3:PutObject")
-                        .resourceArns("arn:aws:s3:::shared/a", "arn:aws:s3:::shared/secret/a"))
+        iam.simulatePrincipalPolicy(r ->
+                r.policySourceArn("arn:aws:iam::" + ROOT + ":user/simulated")
+                    .actionNames("s3:GetObject", "s3:PutObject")
+                    .resourceArns("arn:aws:s3:::shared/a", "arn:aws:s3:::shared/secret/a"))
             .evaluationResults();
     assertThat(results)
         .extracting(each -> each.evalActionName() + " " + each.evalDecisionAsString())
@@ -552,20 +524,17 @@ class IamTest {
             "s3:PutObject explicitDeny");
     assertThat(results.get(0).matchedStatements())
         .singleElement()
-        .satisfies(
-            source -> {
-              assertThat(source.sourcePolicyId()).isEqualTo(S3_READ_ONLY);
-              assertThat(source.sourcePolicyTypeAsString()).isEqualTo("aws-managed");
-            });
+        .satisfies(source -> {
+          assertThat(source.sourcePolicyId()).isEqualTo(S3_READ_ONLY);
+          assertThat(source.sourcePolicyTypeAsString()).isEqualTo("aws-managed");
+        });
     assertThat(results.get(1).matchedStatements())
         .singleElement()
         .satisfies(source -> assertThat(source.sourcePolicyId()).isEqualTo("no-secrets"));
-    assertThatThrownBy(
-            () ->
-                iam.simulatePrincipalPolicy(
-                    r ->
-                        r.policySourceArn("arn:aws:iam::" + ROOT + ":user/nobody")
-                            .actionNames("s3:GetObject")))
+    assertThatThrownBy(() ->
+            iam.simulatePrincipalPolicy(r ->
+                r.policySourceArn("arn:aws:iam::" + ROOT + ":user/nobody")
+                    .actionNames("s3:GetObject")))
         .isInstanceOf(NoSuchEntityException.class);
   }
 
@@ -581,18 +550,17 @@ class IamTest {
     assertThat(without.evalDecisionAsString()).isEqualTo("implicitDeny");
     assertThat(without.missingContextValues()).containsExactly("aws:sourceip");
     var with =
-        iam.simulateCustomPolicy(
-                r ->
-                    r.policyInputList(policy)
-                        .actionNames("s3:GetObject")
-                        .permissionsBoundaryPolicyInputList(statement("Allow", "s3:Get*", "*"))
-                        .contextEntries(
-                            List.of(
-                                ContextEntry.builder()
-                                    .contextKeyName("aws:SourceIp")
-                                    .contextKeyType("ip")
-                                    .contextKeyValues("10.1.2.3")
-                                    .build())))
+        iam.simulateCustomPolicy(r ->
+                r.policyInputList(policy)
+                    .actionNames("s3:GetObject")
+                    .permissionsBoundaryPolicyInputList(statement("Allow", "s3:Get*", "*"))
+                    .contextEntries(
+                        List.of(
+                            ContextEntry.builder()
+                                .contextKeyName("aws:SourceIp")
+                                .contextKeyType("ip")
+                                .contextKeyValues("10.1.2.3")
+                                .build())))
             .evaluationResults()
             .getFirst();
     assertThat(with.evalDecisionAsString()).isEqualTo("allowed");
@@ -605,15 +573,12 @@ class IamTest {
     assertThatThrownBy(() -> eve.createUser(r -> r.userName("mallory")))
         .isInstanceOf(IamException.class)
         .hasMessageContaining("iam:CreateUser");
-    iam.putUserPolicy(
-        r ->
-            r.userName("eve")
-                .policyName("self")
-                .policyDocument(
-                    statement(
-                        "Allow",
-                        "iam:*AccessKey*",
-                        "arn:aws:iam::" + ROOT + ":user/${aws:username}")));
+    iam.putUserPolicy(r ->
+        r.userName("eve")
+            .policyName("self")
+            .policyDocument(
+                statement(
+                    "Allow", "iam:*AccessKey*", "arn:aws:iam::" + ROOT + ":user/${aws:username}")));
     assertThat(eve.listAccessKeys().accessKeyMetadata()).hasSize(1);
     assertThatThrownBy(() -> eve.listAccessKeys(r -> r.userName("ann")))
         .hasMessageContaining("iam:ListAccessKeys");
@@ -644,12 +609,10 @@ class IamTest {
     iam.createGroup(r -> r.groupName("helpers"));
     iam.putUserPolicy(
         r -> r.userName("una").policyName("all").policyDocument(statement("Allow", "iam:*", "*")));
-    iam.putUserPolicy(
-        r ->
-            r.userName("una")
-                .policyName("not-owners")
-                .policyDocument(
-                    statement("Deny", "iam:*", "arn:aws:iam::" + ROOT + ":group/owners")));
+    iam.putUserPolicy(r ->
+        r.userName("una")
+            .policyName("not-owners")
+            .policyDocument(statement("Deny", "iam:*", "arn:aws:iam::" + ROOT + ":group/owners")));
     una.addUserToGroup(r -> r.userName("una").groupName("helpers"));
     assertThatThrownBy(() -> una.addUserToGroup(r -> r.userName("una").groupName("owners")))
         .hasMessageContaining("group/owners");
@@ -661,11 +624,10 @@ class IamTest {
     iam.createGroup(r -> r.groupName(prefix));
     iam.createUser(r -> r.userName(prefix));
     iam.addUserToGroup(r -> r.userName(prefix).groupName(prefix));
-    iam.putUserPolicy(
-        r ->
-            r.userName(prefix)
-                .policyName("own")
-                .policyDocument(statement("Allow", "s3:GetObject", "*")));
+    iam.putUserPolicy(r ->
+        r.userName(prefix)
+            .policyName("own")
+            .policyDocument(statement("Allow", "s3:GetObject", "*")));
     iam.attachGroupPolicy(
         r -> r.groupName(prefix).policyArn("arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess"));
 
@@ -714,10 +676,9 @@ class IamTest {
         .isInstanceOf(EntityAlreadyExistsException.class);
     assertThatThrownBy(() -> iam.getUser(r -> r.userName("page-4")))
         .isInstanceOf(NoSuchEntityException.class);
-    assertThatThrownBy(
-            () ->
-                iam.putUserPolicy(
-                    r -> r.userName("page-1").policyName("p").policyDocument("{\"a\":1}")))
+    assertThatThrownBy(() ->
+            iam.putUserPolicy(
+                r -> r.userName("page-1").policyName("p").policyDocument("{\"a\":1}")))
         .isInstanceOf(MalformedPolicyDocumentException.class);
     iam.attachUserPolicy(r -> r.userName("page-1").policyArn(S3_FULL));
     assertThatThrownBy(() -> iam.deleteUser(r -> r.userName("page-1")))
@@ -768,9 +729,8 @@ class IamTest {
       get(there);
 
       connection.cut.set(true);
-      iam.updateAccessKey(
-          r ->
-              r.userName("flo").accessKeyId(credentials.accessKeyId()).status(StatusType.INACTIVE));
+      iam.updateAccessKey(r ->
+          r.userName("flo").accessKeyId(credentials.accessKeyId()).status(StatusType.INACTIVE));
       assertThatThrownBy(() -> get(there))
           .as("while it is cut off")
           .isInstanceOf(S3Exception.class);

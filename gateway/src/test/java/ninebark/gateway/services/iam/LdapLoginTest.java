@@ -172,16 +172,15 @@ class LdapLoginTest {
 
   private static void createArchivists(IamClient client) {
     client.createGroup(r -> r.groupName("archivists"));
-    client.putGroupPolicy(
-        r ->
-            r.groupName("archivists")
-                .policyName("homes")
-                .policyDocument(
-                    """
-                    {"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"s3:PutObject",
-                      "Resource":"arn:aws:s3:::%s/${ldap:username}/*"}}\
-                    """
-                        .formatted(BUCKET)));
+    client.putGroupPolicy(r ->
+        r.groupName("archivists")
+            .policyName("homes")
+            .policyDocument(
+                """
+                {"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"s3:PutObject",
+                  "Resource":"arn:aws:s3:::%s/${ldap:username}/*"}}\
+                """
+                    .formatted(BUCKET)));
   }
 
   /** Sends the request of MinIO's client for Java, whose parameters are in the query. */

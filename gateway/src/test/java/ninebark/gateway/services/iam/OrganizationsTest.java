@@ -88,12 +88,9 @@ class OrganizationsTest {
                     AwsBasicCredentials.create(TestStore.ACCESS_KEY, TestStore.SECRET_KEY)))
             .build()) {
       var issued =
-          sts.assumeRole(
-                  r ->
-                      r.roleArn(
-                              "arn:aws:iam::%s:role/OrganizationAccountAccessRole"
-                                  .formatted(account))
-                          .roleSessionName("test"))
+          sts.assumeRole(r ->
+                  r.roleArn("arn:aws:iam::%s:role/OrganizationAccountAccessRole".formatted(account))
+                      .roleSessionName("test"))
               .credentials();
       return AwsSessionCredentials.create(
           issued.accessKeyId(), issued.secretAccessKey(), issued.sessionToken());
@@ -222,11 +219,10 @@ class OrganizationsTest {
     try (var s3 = s3(createAccount("perimeter"))) {
       s3.createBucket(r -> r.bucket("perimeter-bucket"));
       s3.deletePublicAccessBlock(r -> r.bucket("perimeter-bucket"));
-      s3.putBucketPolicy(
-          r ->
-              r.bucket("perimeter-bucket")
-                  .policy(
-                      "{\"Statement\":{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::perimeter-bucket/*\"}}"));
+      s3.putBucketPolicy(r ->
+          r.bucket("perimeter-bucket")
+              .policy(
+                  "{\"Statement\":{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::perimeter-bucket/*\"}}"));
       s3.putObject(r -> r.bucket("perimeter-bucket").key("a"), RequestBody.fromString("x"));
       var anonymous = SignedHttp.anonymous(store);
       assertThat(anonymous.get("/perimeter-bucket/a").status()).isEqualTo(200);

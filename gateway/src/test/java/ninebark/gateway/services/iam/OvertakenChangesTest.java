@@ -122,8 +122,9 @@ class OvertakenChangesTest {
 
     private static String policy(String action, String tag) {
       return """
-          {"Statement": {"Effect": "Allow", "Principal": {"AWS": "EVE"}, "Action": "%s",
-           "Resource": ["arn:aws:s3:::shared", "arn:aws:s3:::shared/*"]%s}}"""
+      {"Statement": {"Effect": "Allow", "Principal": {"AWS": "EVE"}, "Action": "%s",
+       "Resource": ["arn:aws:s3:::shared", "arn:aws:s3:::shared/*"]%s}}\
+      """
           .formatted(
               action,
               tag.isEmpty()
@@ -133,10 +134,11 @@ class OvertakenChangesTest {
 
     private static String acl(AccountId grantee) {
       return """
-          <AccessControlPolicy><Owner><ID>%s</ID></Owner><AccessControlList><Grant>
-          <Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="CanonicalUser">
-          <ID>%s</ID></Grantee><Permission>FULL_CONTROL</Permission>
-          </Grant></AccessControlList></AccessControlPolicy>"""
+      <AccessControlPolicy><Owner><ID>%s</ID></Owner><AccessControlList><Grant>
+      <Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="CanonicalUser">
+      <ID>%s</ID></Grantee><Permission>FULL_CONTROL</Permission>
+      </Grant></AccessControlList></AccessControlPolicy>\
+      """
           .formatted(TestStore.ROOT.value(), grantee.value());
     }
 

@@ -210,9 +210,9 @@ class SessionRightsTest {
             IAM + "user/dan",
             READ
                 + """
-            , {"Effect": "Deny", "Action": "s3:*", "Resource": "*",
-             "Condition": {"StringEquals": {"aws:PrincipalTag/kind": "extern"}}}
-            """);
+                , {"Effect": "Deny", "Action": "s3:*", "Resource": "*",
+                 "Condition": {"StringEquals": {"aws:PrincipalTag/kind": "extern"}}}
+                """);
     var key = "Tags.member.1.Key";
     var value = "Tags.member.1.Value";
     accept(ROOT.call("iam", "TagRole", "RoleName", "tagged", key, "Kind", value, "extern"));

@@ -90,36 +90,33 @@ class WebIdentityTest {
 
   /** Creates a role that users of the provider may assume, each with a folder of its own. */
   private static void role(String name, String condition) {
-    iam.createRole(
-        r ->
-            r.roleName(name)
-                .assumeRolePolicyDocument(
-                    """
-                    {"Version":"2012-10-17","Statement":{"Effect":"Allow",
-                      "Principal":{"Federated":"%s"},
-                      "Action":["sts:AssumeRoleWithWebIdentity","sts:TagSession"],
-                      "Condition":{%s}}}\
-                    """
-                        .formatted(providerArn, condition)));
-    iam.putRolePolicy(
-        r ->
-            r.roleName(name)
-                .policyName("home")
-                .policyDocument(
-                    """
-                    {"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"s3:PutObject",
-                      "Resource":["arn:aws:s3:::%s/${%s:sub}/*",
-                                  "arn:aws:s3:::%s/team-${aws:PrincipalTag/team}/*"]}}\
-                    """
-                        .formatted(BUCKET, provider.name(), BUCKET)));
+    iam.createRole(r ->
+        r.roleName(name)
+            .assumeRolePolicyDocument(
+                """
+                {"Version":"2012-10-17","Statement":{"Effect":"Allow",
+                  "Principal":{"Federated":"%s"},
+                  "Action":["sts:AssumeRoleWithWebIdentity","sts:TagSession"],
+                  "Condition":{%s}}}\
+                """
+                    .formatted(providerArn, condition)));
+    iam.putRolePolicy(r ->
+        r.roleName(name)
+            .policyName("home")
+            .policyDocument(
+                """
+                {"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"s3:PutObject",
+                  "Resource":["arn:aws:s3:::%s/${%s:sub}/*",
+                              "arn:aws:s3:::%s/team-${aws:PrincipalTag/team}/*"]}}\
+                """
+                    .formatted(BUCKET, provider.name(), BUCKET)));
   }
 
   private static AssumeRoleWithWebIdentityResponse assume(String role, String token) {
-    return sts.assumeRoleWithWebIdentity(
-        r ->
-            r.roleArn("arn:aws:iam::" + ACCOUNT + ":role/" + role)
-                .roleSessionName("laptop")
-                .webIdentityToken(token));
+    return sts.assumeRoleWithWebIdentity(r ->
+        r.roleArn("arn:aws:iam::" + ACCOUNT + ":role/" + role)
+            .roleSessionName("laptop")
+            .webIdentityToken(token));
   }
 
   private static S3Client s3(AssumeRoleWithWebIdentityResponse login) {
@@ -203,11 +200,10 @@ class WebIdentityTest {
       assertThatThrownBy(() -> assume("missing", token))
           .hasMessageContaining("not authorized to perform: sts:AssumeRoleWithWebIdentity");
     }
-    iam.createRole(
-        r ->
-            r.roleName("everyone")
-                .assumeRolePolicyDocument(
-                    "{\"Statement\":{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"sts:*\"}}"));
+    iam.createRole(r ->
+        r.roleName("everyone")
+            .assumeRolePolicyDocument(
+                "{\"Statement\":{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"sts:*\"}}"));
     assertThatThrownBy(() -> assume("everyone", provider.sign(provider.claims("p"))))
         .as("a role that trusts no provider")
         .hasMessageContaining("not authorized to perform: sts:AssumeRoleWithWebIdentity");
@@ -354,11 +350,10 @@ class WebIdentityTest {
   @Test
   void providers_are_managed_as_terraform_does() {
     var arn =
-        iam.createOpenIDConnectProvider(
-                r ->
-                    r.url("https://login.example.org/realms/Staff")
-                        .clientIDList("a")
-                        .tags(Tag.builder().key("team").value("north").build()))
+        iam.createOpenIDConnectProvider(r ->
+                r.url("https://login.example.org/realms/Staff")
+                    .clientIDList("a")
+                    .tags(Tag.builder().key("team").value("north").build()))
             .openIDConnectProviderArn();
     assertThat(arn)
         .isEqualTo("arn:aws:iam::" + ACCOUNT + ":oidc-provider/login.example.org/realms/Staff");

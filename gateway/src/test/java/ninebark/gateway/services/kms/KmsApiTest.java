@@ -118,10 +118,8 @@ class KmsApiTest {
   @Test
   void a_key_has_a_description_tags_aliases_and_the_policy_of_its_account() {
     var key =
-        kms.createKey(
-                r ->
-                    r.description("for logs")
-                        .tags(Tag.builder().tagKey("team").tagValue("a").build()))
+        kms.createKey(r ->
+                r.description("for logs").tags(Tag.builder().tagKey("team").tagValue("a").build()))
             .keyMetadata();
     assertThat(key.arn()).isEqualTo("arn:aws:kms:us-east-1:" + ROOT + ":key/" + key.keyId());
     assertThat(key.creationDate()).isBetween(Instant.now().minusSeconds(60), Instant.now());
@@ -166,27 +164,22 @@ class KmsApiTest {
     assertThatThrownBy(() -> decrypt(kms, ciphertext))
         .isInstanceOf(InvalidCiphertextException.class);
     var other = create();
-    assertThatThrownBy(
-            () ->
-                kms.decrypt(
-                    r ->
-                        r.ciphertextBlob(ciphertext).encryptionContext(context).keyId(other.arn())))
+    assertThatThrownBy(() ->
+            kms.decrypt(
+                r -> r.ciphertextBlob(ciphertext).encryptionContext(context).keyId(other.arn())))
         .isInstanceOf(IncorrectKeyException.class);
     var bytes = ciphertext.asByteArray();
     bytes[bytes.length - 1] ^= 1;
-    assertThatThrownBy(
-            () ->
-                kms.decrypt(
-                    r ->
-                        r.ciphertextBlob(SdkBytes.fromByteArray(bytes)).encryptionContext(context)))
+    assertThatThrownBy(() ->
+            kms.decrypt(
+                r -> r.ciphertextBlob(SdkBytes.fromByteArray(bytes)).encryptionContext(context)))
         .isInstanceOf(InvalidCiphertextException.class);
 
     var moved =
-        kms.reEncrypt(
-            r ->
-                r.ciphertextBlob(ciphertext)
-                    .sourceEncryptionContext(context)
-                    .destinationKeyId(other.keyId()));
+        kms.reEncrypt(r ->
+            r.ciphertextBlob(ciphertext)
+                .sourceEncryptionContext(context)
+                .destinationKeyId(other.keyId()));
     assertThat(moved.sourceKeyId()).isEqualTo(key.arn());
     assertThat(moved.keyId()).isEqualTo(other.arn());
     assertThat(decrypt(kms, moved.ciphertextBlob())).isEqualTo(SECRET);
@@ -287,22 +280,20 @@ class KmsApiTest {
       assertDenied(() -> decrypt(guest, ciphertext), "no resource-based policy allows");
       var bound =
           guest
-              .encrypt(
-                  r ->
-                      r.keyId(key.arn()).plaintext(SECRET).encryptionContext(Map.of("Tenant", "a")))
+              .encrypt(r ->
+                  r.keyId(key.arn()).plaintext(SECRET).encryptionContext(Map.of("Tenant", "a")))
               .ciphertextBlob();
       assertThat(bound).isNotNull();
       assertThat(kms.getKeyPolicy(r -> r.keyId(key.keyId())).policy()).isEqualTo(onlyGuest);
       assertDenied(() -> decrypt(reader, ciphertext), "no resource-based policy allows");
       assertDenied(() -> decrypt(kms, ciphertext), "no resource-based policy allows");
       // The account's root user can always replace the policy.
-      kms.putKeyPolicy(
-          r ->
-              r.keyId(key.keyId())
-                  .policy(
-                      policy(
-                          "\"Effect\":\"Allow\",\"Principal\":{\"AWS\":\"%s\"},\"Action\":\"kms:*\",\"Resource\":\"*\""
-                              .formatted(ROOT))));
+      kms.putKeyPolicy(r ->
+          r.keyId(key.keyId())
+              .policy(
+                  policy(
+                      "\"Effect\":\"Allow\",\"Principal\":{\"AWS\":\"%s\"},\"Action\":\"kms:*\",\"Resource\":\"*\""
+                          .formatted(ROOT))));
       assertThat(decrypt(kms, ciphertext)).isEqualTo(SECRET);
     }
   }
@@ -353,12 +344,10 @@ class KmsApiTest {
       assertThatThrownBy(() -> admin.putKeyPolicy(r -> r.keyId(key.keyId()).policy(onlyDecrypt)))
           .isInstanceOf(MalformedPolicyDocumentException.class)
           .hasMessageContaining("will not allow you to update the key policy");
-      assertThatThrownBy(
-              () ->
-                  admin.putKeyPolicy(
-                      r ->
-                          r.keyId(key.keyId())
-                              .policy(onlyDecrypt.replace("\"*\"}", "\"" + userArn("x") + "\"}"))))
+      assertThatThrownBy(() ->
+              admin.putKeyPolicy(r ->
+                  r.keyId(key.keyId())
+                      .policy(onlyDecrypt.replace("\"*\"}", "\"" + userArn("x") + "\"}"))))
           .isInstanceOf(MalformedPolicyDocumentException.class)
           .hasMessageContaining("Invalid principal");
     }
@@ -412,13 +401,13 @@ class KmsApiTest {
     var key = create().keyId();
     var conditions =
         """
-      "Effect":"Allow","Action":"kms:*","Resource":"*",
-      "Condition":{"StringEquals":{"kms:EncryptionContext:team":"red"}}},
-      {"Effect":"Allow","Action":"kms:*","Resource":"*",
-      "Condition":{"StringEquals":{"aws:RequestTag/team":"red"}}},
-      {"Effect":"Allow","Action":"kms:UntagResource","Resource":"*",
-      "Condition":{"ForAllValues:StringEquals":{"aws:TagKeys":"note"}}
-      """;
+        "Effect":"Allow","Action":"kms:*","Resource":"*",
+        "Condition":{"StringEquals":{"kms:EncryptionContext:team":"red"}}},
+        {"Effect":"Allow","Action":"kms:*","Resource":"*",
+        "Condition":{"StringEquals":{"aws:RequestTag/team":"red"}}},
+        {"Effect":"Allow","Action":"kms:UntagResource","Resource":"*",
+        "Condition":{"ForAllValues:StringEquals":{"aws:TagKeys":"note"}}
+        """;
     try (var iam = store.iam()) {
       iam.createUser(r -> r.userName("red"));
       iam.putUserPolicy(r -> r.userName("red").policyName("p").policyDocument(policy(conditions)));

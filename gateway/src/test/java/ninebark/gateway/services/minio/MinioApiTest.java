@@ -383,11 +383,10 @@ class MinioApiTest {
   private static void addUserWithStatements(String name, String statements) {
     addUser(name);
     try (var iam = store.iam()) {
-      iam.putUserPolicy(
-          r ->
-              r.userName(name)
-                  .policyName("own")
-                  .policyDocument("{\"Statement\": [" + statements + "]}"));
+      iam.putUserPolicy(r ->
+          r.userName(name)
+              .policyName("own")
+              .policyDocument("{\"Statement\": [" + statements + "]}"));
     }
   }
 

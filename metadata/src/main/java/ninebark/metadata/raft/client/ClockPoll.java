@@ -37,14 +37,13 @@ final class ClockPoll {
       throws IOException {
     long sentNanos = System.nanoTime();
     var requests = new HashMap<String, CompletableFuture<Answer>>();
-    addresses.forEach(
-        (name, address) ->
-            requests.put(
-                name,
-                connections
-                    .request(address, Kind.QUERY, QueryFormat.encode(QUERY))
-                    .thenApply(response -> new Answer(response, System.nanoTime()))
-                    .orTimeout(MAX_ROUND_TRIP_NANOS, TimeUnit.NANOSECONDS)));
+    addresses.forEach((name, address) ->
+        requests.put(
+            name,
+            connections
+                .request(address, Kind.QUERY, QueryFormat.encode(QUERY))
+                .thenApply(response -> new Answer(response, System.nanoTime()))
+                .orTimeout(MAX_ROUND_TRIP_NANOS, TimeUnit.NANOSECONDS)));
     var whenSent = new HashMap<String, Long>();
     for (var request : requests.entrySet()) {
       try {

@@ -295,12 +295,11 @@ public final class CommandBatcher implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    overdue.forEach(
-        call ->
-            call.fail(
-                "the index did not respond within "
-                    + config.submitTimeout()
-                    + "; the outcome of the change is unknown"));
+    overdue.forEach(call ->
+        call.fail(
+            "the index did not respond within "
+                + config.submitTimeout()
+                + "; the outcome of the change is unknown"));
   }
 
   /** Sends queued commands while fewer than the maximum number of entries are in flight. */
@@ -502,12 +501,11 @@ public final class CommandBatcher implements AutoCloseable {
       queue.clear();
       inFlight
           .values()
-          .forEach(
-              entry ->
-                  failAll(
-                      entry,
-                      "the index was closed before it replied, the outcome of the change is"
-                          + " unknown"));
+          .forEach(entry ->
+              failAll(
+                  entry,
+                  "the index was closed before it replied, the outcome of the change is"
+                      + " unknown"));
     } finally {
       lock.unlock();
     }

@@ -179,11 +179,10 @@ public final class FreeSpaceGuard implements AutoCloseable {
     if (free < SHRINK_BELOW_BYTES) {
       long start = System.nanoTime();
       var _ =
-          inRocksDb(
-              () -> {
-                shrinker.run(Math.max(0, free + IndexFolder.MIN_FREE_BYTES) / 2);
-                return true;
-              });
+          inRocksDb(() -> {
+            shrinker.run(Math.max(0, free + IndexFolder.MIN_FREE_BYTES) / 2);
+            return true;
+          });
       var pause = Duration.ofNanos(System.nanoTime() - start).multipliedBy(PAUSE_FACTOR);
       queryReplicas();
       return loop.dueIn(pause.compareTo(MIN_PAUSE) > 0 ? pause : MIN_PAUSE);
@@ -230,10 +229,9 @@ public final class FreeSpaceGuard implements AutoCloseable {
             .filter(voter -> free.containsKey(voter.address()) && free.get(voter.address()) <= 0)
             .findFirst()
             .filter(_ -> !hasRoom(all.size(), free.values()))
-            .map(
-                voter ->
-                    "the device of the index replica %s has reached its minimum free space of %s MiB"
-                        .formatted(voter.id(), IndexFolder.MIN_FREE_BYTES >> 20));
+            .map(voter ->
+                "the device of the index replica %s has reached its minimum free space of %s MiB"
+                    .formatted(voter.id(), IndexFolder.MIN_FREE_BYTES >> 20));
     if (found.isPresent() && fullReplica.isEmpty()) {
       LOG.warn("{}: the index takes no more data until space is freed", found.get());
     }

@@ -233,11 +233,10 @@ public final class IndexVoters implements AutoCloseable {
   public boolean staysAway(String id) throws IOException {
     return list().stream()
         .filter(voter -> voter.id().equals(id))
-        .allMatch(
-            voter ->
-                ProbeReply.request(client.connections(), voter.address())
-                    .handle((reply, failure) -> failure != null || reply.server().staysAway())
-                    .join());
+        .allMatch(voter ->
+            ProbeReply.request(client.connections(), voter.address())
+                .handle((reply, failure) -> failure != null || reply.server().staysAway())
+                .join());
   }
 
   /** Lets another voter lead. If it cannot do so within a second, the leader goes on. */

@@ -165,14 +165,13 @@ public final class LeaderClient implements AutoCloseable {
   public CompletableFuture<EntryOutcome> propose(byte[] entry) {
     return router
         .send(Kind.ENTRY, entry)
-        .thenCompose(
-            outcome -> {
-              try {
-                return CompletableFuture.completedFuture(OutcomeFormat.decode(outcome));
-              } catch (IOException e) {
-                return CompletableFuture.failedFuture(e);
-              }
-            });
+        .thenCompose(outcome -> {
+          try {
+            return CompletableFuture.completedFuture(OutcomeFormat.decode(outcome));
+          } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
+          }
+        });
   }
 
   /** Lets this client search the leader on further servers. */

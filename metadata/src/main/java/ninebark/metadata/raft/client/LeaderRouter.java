@@ -70,17 +70,16 @@ public final class LeaderRouter implements AutoCloseable {
             .map(relay -> connections.request(relay, Kind.FORWARD, wrap(kind, request)))
             .orElseGet(() -> connections.request(taken.leader(), kind, request));
     watch(new Waiting(taken, System.nanoTime(), response));
-    return response.exceptionallyCompose(
-        failure -> {
-          var known = failure instanceof NotLeaderException other ? other.leaderAddress() : "";
-          if (known.equals(taken.leader())) {
-            return CompletableFuture.failedFuture(failure);
-          }
-          route.compareAndSet(taken, Route.to(known.isEmpty() ? after(taken.leader()) : known));
-          return known.isEmpty() || redirects == 0
-              ? CompletableFuture.failedFuture(failure)
-              : send(kind, request, redirects - 1);
-        });
+    return response.exceptionallyCompose(failure -> {
+      var known = failure instanceof NotLeaderException other ? other.leaderAddress() : "";
+      if (known.equals(taken.leader())) {
+        return CompletableFuture.failedFuture(failure);
+      }
+      route.compareAndSet(taken, Route.to(known.isEmpty() ? after(taken.leader()) : known));
+      return known.isEmpty() || redirects == 0
+          ? CompletableFuture.failedFuture(failure)
+          : send(kind, request, redirects - 1);
+    });
   }
 
   private String after(String address) {
@@ -140,9 +139,8 @@ public final class LeaderRouter implements AutoCloseable {
         all.add(route.get().leader());
         search.leader().ifPresent(all::add);
         if (all.size() > 1) {
-          all.forEach(
-              address ->
-                  probes.computeIfAbsent(address, _ -> ProbeReply.request(connections, address)));
+          all.forEach(address ->
+              probes.computeIfAbsent(address, _ -> ProbeReply.request(connections, address)));
         }
       } else {
         probes.clear();
@@ -165,11 +163,9 @@ public final class LeaderRouter implements AutoCloseable {
       }
       if (!answers.isEmpty() && search.leader().filter(next.leader()::equals).isPresent()) {
         misrouted(next)
-            .forEach(
-                each ->
-                    each.response.completeExceptionally(
-                        new IOException(
-                            "replica at " + each.route.leader() + ": does not respond")));
+            .forEach(each ->
+                each.response.completeExceptionally(
+                    new IOException("replica at " + each.route.leader() + ": does not respond")));
       }
     }
   }

@@ -33,15 +33,14 @@ public final class FollowerLag {
     long newest = commitIndexes.values().stream().mapToLong(index -> index).max().orElse(0);
     targets.keySet().retainAll(commitIndexes.keySet());
     var lagging = new HashSet<String>();
-    commitIndexes.forEach(
-        (id, index) -> {
-          var target = targets.get(id);
-          if (target == null || index >= target.logIndex) {
-            targets.put(id, new Target(newest, now));
-          } else if (now - target.sinceNanos >= PartitionUse.Voters.MAX_LAG.toNanos()) {
-            lagging.add(id);
-          }
-        });
+    commitIndexes.forEach((id, index) -> {
+      var target = targets.get(id);
+      if (target == null || index >= target.logIndex) {
+        targets.put(id, new Target(newest, now));
+      } else if (now - target.sinceNanos >= PartitionUse.Voters.MAX_LAG.toNanos()) {
+        lagging.add(id);
+      }
+    });
     return lagging;
   }
 }

@@ -93,14 +93,13 @@ public record GroupHealth(int voterCount, Map<String, Server> servers, Set<Strin
                     ? suspect.process
                     : voter,
                 Reading.NONE);
-        yield isMajority(
-            other ->
-                isOutlier(
-                    witness,
-                    delay,
-                    other.process.equals(witness.process)
-                        ? Reading.NONE
-                        : witness.links.getOrDefault(other.process, delay)));
+        yield isMajority(other ->
+            isOutlier(
+                witness,
+                delay,
+                other.process.equals(witness.process)
+                    ? Reading.NONE
+                    : witness.links.getOrDefault(other.process, delay)));
       }
     };
   }

@@ -192,16 +192,15 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
     if (link.delay.begin(System.nanoTime())) {
       var _ =
           ProbeReply.request(connections, link.address)
-              .whenComplete(
-                  (reply, failure) -> {
-                    link.finish(reply, failure);
-                    if (failure != null) {
-                      // The time until the next answer counts as a delay.
-                      loop.wake();
-                    } else if (link.delay.isSuspect() && links.containsValue(link)) {
-                      probe(link);
-                    }
-                  });
+              .whenComplete((reply, failure) -> {
+                link.finish(reply, failure);
+                if (failure != null) {
+                  // The time until the next answer counts as a delay.
+                  loop.wake();
+                } else if (link.delay.isSuspect() && links.containsValue(link)) {
+                  probe(link);
+                }
+              });
     }
   }
 
@@ -265,23 +264,21 @@ public final class HealthMonitor implements ServerFitness, AutoCloseable {
     Optional.ofNullable(successions.get(replica.getMemberId().getGroupId().getUuid()))
         .flatMap(Succession::leader)
         .map(RaftPeerId::toString)
-        .ifPresent(
-            id ->
-                Optional.ofNullable(links.get(id))
-                    .flatMap(link -> link.report)
-                    .ifPresent(report -> servers.put(id, report)));
+        .ifPresent(id ->
+            Optional.ofNullable(links.get(id))
+                .flatMap(link -> link.report)
+                .ifPresent(report -> servers.put(id, report)));
     return new GroupHealth(voters.size(), servers, current);
   }
 
   private GroupHealth.Server report() {
     long now = System.nanoTime();
     var delays = new HashMap<String, ProbeDelay.Reading>();
-    links.forEach(
-        (id, link) -> {
-          var delay = link.delay.read(now);
-          delays.put(id, delay);
-          link.report.ifPresent(other -> delays.put(other.process(), delay));
-        });
+    links.forEach((id, link) -> {
+      var delay = link.delay.read(now);
+      delays.put(id, delay);
+      link.report.ifPresent(other -> delays.put(other.process(), delay));
+    });
     return new GroupHealth.Server(
         process,
         drive.read(now),

@@ -167,11 +167,10 @@ final class LeaderCheck {
     if (!queries.isEmpty()
         && queries.getFirst() instanceof Query.OfFollower first
         && queries.stream()
-            .allMatch(
-                query ->
-                    query instanceof Query.OfFollower each
-                        && each.term() == term
-                        && each.follower().equals(first.follower()))) {
+            .allMatch(query ->
+                query instanceof Query.OfFollower each
+                    && each.term() == term
+                    && each.follower().equals(first.follower()))) {
       return Optional.of(
               Set.copyOf(List.of(division.getId(), RaftPeerId.valueOf(first.follower()))))
           .filter(GroupVoters.of(division.getRaftConf())::isMajority)

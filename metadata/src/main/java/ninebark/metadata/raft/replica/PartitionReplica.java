@@ -309,12 +309,11 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
 
   private boolean seemsOutside() {
     return running()
-        .filter(
-            each ->
-                !each.hasStopped()
-                    && each.leader().isPresent()
-                    && isVoter(each)
-                    && !each.bounds().hasEnded())
+        .filter(each ->
+            !each.hasStopped()
+                && each.leader().isPresent()
+                && isVoter(each)
+                && !each.bounds().hasEnded())
         .isEmpty();
   }
 

@@ -153,14 +153,11 @@ final class Partitions implements IndexInspector, AutoCloseable {
     var row = rows.store().live().get(Family.SYSTEM, RowKeys.SPLIT).orElseThrow();
     var created = RecordRow.PARTITION.decode(RowKeys.SPLIT, row).own().orElseThrow();
     return rows.store()
-        .copyInBackground(
-            copy -> {
-              if (folders.create(created, copy) && server.isPresent()) {
-                Thread.ofPlatform()
-                    .name("index-partition")
-                    .start(() -> startCreated(created.group()));
-              }
-            });
+        .copyInBackground(copy -> {
+          if (folders.create(created, copy) && server.isPresent()) {
+            Thread.ofPlatform().name("index-partition").start(() -> startCreated(created.group()));
+          }
+        });
   }
 
   /**
@@ -225,19 +222,18 @@ final class Partitions implements IndexInspector, AutoCloseable {
     Thread.ofPlatform()
         .daemon()
         .name("index-partition")
-        .start(
-            () -> {
-              try {
-                join(InvitationFormat.decode(invitation));
-                done.complete(new byte[0]);
-              } catch (IOException e) {
-                LOG.warn("cannot start the replica of a partition yet: {}", e.getMessage());
-                done.completeExceptionally(e);
-              } catch (RuntimeException e) {
-                LOG.error("cannot start the replica of a partition", e);
-                done.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            join(InvitationFormat.decode(invitation));
+            done.complete(new byte[0]);
+          } catch (IOException e) {
+            LOG.warn("cannot start the replica of a partition yet: {}", e.getMessage());
+            done.completeExceptionally(e);
+          } catch (RuntimeException e) {
+            LOG.error("cannot start the replica of a partition", e);
+            done.completeExceptionally(e);
+          }
+        });
     return done;
   }
 

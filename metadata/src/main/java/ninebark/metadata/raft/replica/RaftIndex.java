@@ -620,17 +620,16 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   private CompletableFuture<byte[]> respond(byte[] message) {
     var result = new CompletableFuture<byte[]>();
     Thread.ofVirtual()
-        .start(
-            () -> {
-              try {
-                result.complete(
-                    QueryBatchFormat.isBatch(message)
-                        ? respondToBatch(QueryBatchFormat.decode(message))
-                        : respondToOne(QueryFormat.decode(message)));
-              } catch (IOException | RuntimeException e) {
-                result.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            result.complete(
+                QueryBatchFormat.isBatch(message)
+                    ? respondToBatch(QueryBatchFormat.decode(message))
+                    : respondToOne(QueryFormat.decode(message)));
+          } catch (IOException | RuntimeException e) {
+            result.completeExceptionally(e);
+          }
+        });
     return result;
   }
 

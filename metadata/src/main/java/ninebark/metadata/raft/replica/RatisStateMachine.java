@@ -241,11 +241,9 @@ final class RatisStateMachine extends BaseStateMachine {
   /** Starts to write an entry to the mirrors while Ratis writes it to its log. */
   @Override
   public CompletableFuture<?> write(LogEntryProto entry, TransactionContext transaction) {
-    mirrors.ifPresent(
-        all ->
-            all.add(
-                entry.getIndex(),
-                entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer()));
+    mirrors.ifPresent(all ->
+        all.add(
+            entry.getIndex(), entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer()));
     return CompletableFuture.completedFuture(null);
   }
 

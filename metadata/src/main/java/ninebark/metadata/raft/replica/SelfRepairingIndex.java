@@ -514,10 +514,9 @@ public final class SelfRepairingIndex
 
   @Override
   public boolean hasFoundDamage() {
-    return withReplica(
-        index ->
-            index.hasFoundDamage()
-                || index.otherPartitions().filter(Partitions::hasFoundDamage).isPresent());
+    return withReplica(index ->
+        index.hasFoundDamage()
+            || index.otherPartitions().filter(Partitions::hasFoundDamage).isPresent());
   }
 
   @Override
@@ -625,11 +624,10 @@ public final class SelfRepairingIndex
   @Override
   public void copyRows(Path into) throws IOException {
     var _ =
-        withReplica(
-            index -> {
-              index.copyRows(into);
-              return into;
-            });
+        withReplica(index -> {
+          index.copyRows(into);
+          return into;
+        });
   }
 
   @Override
@@ -659,25 +657,24 @@ public final class SelfRepairingIndex
     if (found.damage().isEmpty() || state != State.HEALTHY) {
       return found;
     }
-    return withReplica(
-        index -> {
-          var again = index.inspect();
-          if (again.damage().isEmpty()) {
-            return again;
-          }
-          if (opening.replicaMode instanceof ReplicaMode.Standalone(var mirrors)) {
-            if (mirrors.isPresent()) {
-              mirrors.get().replaceReplica();
-            }
-          } else {
-            // Before the others are queried: of two replicas damaged at the same time, at least one
-            // then learns of the other.
-            index.markDamaged();
-            state = State.DAMAGED;
-            repairLoop.wake();
-          }
-          return again;
-        });
+    return withReplica(index -> {
+      var again = index.inspect();
+      if (again.damage().isEmpty()) {
+        return again;
+      }
+      if (opening.replicaMode instanceof ReplicaMode.Standalone(var mirrors)) {
+        if (mirrors.isPresent()) {
+          mirrors.get().replaceReplica();
+        }
+      } else {
+        // Before the others are queried: of two replicas damaged at the same time, at least one
+        // then learns of the other.
+        index.markDamaged();
+        state = State.DAMAGED;
+        repairLoop.wake();
+      }
+      return again;
+    });
   }
 
   /**

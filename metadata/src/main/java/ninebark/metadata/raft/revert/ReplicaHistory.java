@@ -79,9 +79,8 @@ public final class ReplicaHistory {
   boolean conflictsWith(LogEntryProto sent, RaftLog log) throws IOException {
     return sent.getIndex() < log.getNextIndex()
         && entry(sent.getIndex(), log)
-            .filter(
-                own ->
-                    own.getTerm() == sent.getTerm() && !EntryId.of(own).matches(EntryId.of(sent)))
+            .filter(own ->
+                own.getTerm() == sent.getTerm() && !EntryId.of(own).matches(EntryId.of(sent)))
             .isPresent();
   }
 

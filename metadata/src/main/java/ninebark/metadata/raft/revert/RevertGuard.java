@@ -299,12 +299,11 @@ public final class RevertGuard implements RequestGuard, AutoCloseable {
 
   private Optional<RaftPeer> peer(ByteString id, List<RaftPeerProto> known) {
     return Optional.ofNullable(replica.getRaftConf().getPeer(RaftPeerId.valueOf(id)))
-        .or(
-            () ->
-                known.stream()
-                    .filter(each -> each.getId().equals(id))
-                    .findFirst()
-                    .map(ProtoUtils::toRaftPeer));
+        .or(() ->
+            known.stream()
+                .filter(each -> each.getId().equals(id))
+                .findFirst()
+                .map(ProtoUtils::toRaftPeer));
   }
 
   private Result compare(RaftPeer other) throws IOException {

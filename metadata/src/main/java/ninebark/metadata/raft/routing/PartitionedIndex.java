@@ -521,15 +521,14 @@ public final class PartitionedIndex implements Index, AutoCloseable {
    */
   private void sendToPartitions(Command.CopyBucket copy) throws IOException {
     var _ =
-        retried(
-            () -> {
-              for (var next = readNext(first); !isBehind(next, copy.bucket()); ) {
-                var partition = learn(next);
-                submitTo(partition, copy);
-                next = readNext(partition);
-              }
-              return copy;
-            });
+        retried(() -> {
+          for (var next = readNext(first); !isBehind(next, copy.bucket()); ) {
+            var partition = learn(next);
+            submitTo(partition, copy);
+            next = readNext(partition);
+          }
+          return copy;
+        });
   }
 
   private static void submitTo(PartitionClient partition, Command<?> command) throws IOException {
@@ -923,14 +922,13 @@ public final class PartitionedIndex implements Index, AutoCloseable {
 
   /** Returns all partitions, the root partition first. */
   List<PartitionClient> allPartitions() throws IOException {
-    return retried(
-        () -> {
-          var found = new ArrayList<PartitionClient>();
-          for (var next = Optional.of(first); next.isPresent(); next = nextOf(next.get())) {
-            found.add(next.get());
-          }
-          return found;
-        });
+    return retried(() -> {
+      var found = new ArrayList<PartitionClient>();
+      for (var next = Optional.of(first); next.isPresent(); next = nextOf(next.get())) {
+        found.add(next.get());
+      }
+      return found;
+    });
   }
 
   /** Returns the partitions except the first that may have, or have had, keys of a bucket. */

@@ -38,11 +38,10 @@ public final class RunningDigest {
       return;
     }
     var hash = Hashing.xxh3_64().hashStream().putLong(before.orElse(0L));
-    changes.forEach(
-        (family, key, value) -> {
-          hash.putString(family.columnFamily()).putByteArray(key).putBoolean(value.isPresent());
-          value.ifPresent(hash::putByteArray);
-        });
+    changes.forEach((family, key, value) -> {
+      hash.putString(family.columnFamily()).putByteArray(key).putBoolean(value.isPresent());
+      value.ifPresent(hash::putByteArray);
+    });
     long digest = hash.getAsLong() >>> 1;
     changes.put(Family.SYSTEM, RowKeys.DIGEST, NumbersRow.encode(RowKeys.DIGEST, digest));
     keep(index, digest);

@@ -401,11 +401,10 @@ public class IndexVotersTest {
         assertThat(joiner.leads()).isFalse();
         joiner.signal("STOP");
         var change =
-            threads.submit(
-                () -> {
-                  voters.setVoters(peers.subList(0, 1), peers);
-                  return null;
-                });
+            threads.submit(() -> {
+              voters.setVoters(peers.subList(0, 1), peers);
+              return null;
+            });
         assertThat(timedOut.await(1, TimeUnit.MINUTES))
             .as("the leader gave the replica up")
             .isTrue();
@@ -458,9 +457,8 @@ public class IndexVotersTest {
           // A replica serves one request at a time, so a held heartbeat would keep the entries out.
           boolean isHeartbeat =
               StackWalker.getInstance()
-                  .walk(
-                      frames ->
-                          frames.anyMatch(frame -> frame.getMethodName().equals("heartbeat")));
+                  .walk(frames ->
+                      frames.anyMatch(frame -> frame.getMethodName().equals("heartbeat")));
           if (peers.getLast().getId().equals(replica) && !isHeartbeat) {
             givenUp.join();
           }

@@ -94,16 +94,15 @@ class SlowConnectTest {
    */
   private IndexGroup behindProxy(int deadCount) {
     var peer = replicas.group.peer("r1");
-    runUntilClosed(
-        () -> {
-          while (true) {
-            var client = proxy.accept();
-            accepted.add(client);
-            if (accepted.size() > deadCount) {
-              runUntilClosed(() -> forward(client, peer));
-            }
-          }
-        });
+    runUntilClosed(() -> {
+      while (true) {
+        var client = proxy.accept();
+        accepted.add(client);
+        if (accepted.size() > deadCount) {
+          runUntilClosed(() -> forward(client, peer));
+        }
+      }
+    });
     var proxied = new IndexPeer(peer.id(), peer.host(), proxy.getLocalPort(), peer.az());
     return new IndexGroup(replicas.group.id(), List.of(proxied));
   }
@@ -121,13 +120,12 @@ class SlowConnectTest {
   }
 
   private static void runUntilClosed(SocketWork work) {
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            work.run();
-          } catch (IOException _) {
-            // The client or the test has closed the socket.
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        work.run();
+      } catch (IOException _) {
+        // The client or the test has closed the socket.
+      }
+    });
   }
 }

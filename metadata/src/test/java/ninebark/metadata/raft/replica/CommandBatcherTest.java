@@ -85,13 +85,12 @@ class CommandBatcherTest {
   void an_entry_of_unknown_outcome_is_proposed_again_unchanged() throws Exception {
     var proposed = new ArrayList<byte[]>();
     try (var batcher =
-        batcher(
-            entry -> {
-              proposed.add(entry);
-              return proposed.size() < 3
-                  ? CompletableFuture.failedFuture(new IOException("lost"))
-                  : CompletableFuture.completedFuture(done(entry));
-            })) {
+        batcher(entry -> {
+          proposed.add(entry);
+          return proposed.size() < 3
+              ? CompletableFuture.failedFuture(new IOException("lost"))
+              : CompletableFuture.completedFuture(done(entry));
+        })) {
       assertThat(batcher.submit(List.of(COMMAND))).containsExactly(new Reply.Done());
     }
     assertThat(proposed).hasSize(3);
@@ -142,11 +141,10 @@ class CommandBatcherTest {
     var first = new CompletableFuture<EntryOutcome>();
     var entries = new LinkedBlockingQueue<byte[]>();
     try (var batcher =
-            batcher(
-                entry -> {
-                  entries.add(entry);
-                  return first.isDone() ? CompletableFuture.completedFuture(done(entry)) : first;
-                });
+            batcher(entry -> {
+              entries.add(entry);
+              return first.isDone() ? CompletableFuture.completedFuture(done(entry)) : first;
+            });
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var _ = threads.submit(() -> batcher.submit(List.of(COMMAND)));
       var sent = entries.take();
@@ -207,14 +205,11 @@ class CommandBatcherTest {
     var sent = new CountDownLatch(1);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor();
         var batcher =
-            batcher(
-                entry -> {
-                  entries.add(entry);
-                  sent.countDown();
-                  return entries.size() == 1
-                      ? first
-                      : CompletableFuture.completedFuture(done(entry));
-                })) {
+            batcher(entry -> {
+              entries.add(entry);
+              sent.countDown();
+              return entries.size() == 1 ? first : CompletableFuture.completedFuture(done(entry));
+            })) {
       var replies = new ArrayList<java.util.concurrent.Future<List<Reply>>>();
       replies.add(threads.submit(() -> batcher.submit(List.of(COMMAND))));
       assertThat(sent.await(30, TimeUnit.SECONDS)).isTrue();
@@ -270,9 +265,8 @@ class CommandBatcherTest {
       assertThatThrownBy(() -> submit(batcher, "flood", COMMAND))
           .isInstanceOf(IndexBusyException.class);
       var other =
-          threads.submit(
-              () ->
-                  submit(batcher, "other", CommandFormat.encode(new Command.RaiseGcWatermark(2))));
+          threads.submit(() ->
+              submit(batcher, "other", CommandFormat.encode(new Command.RaiseGcWatermark(2))));
       Waiting.await(() -> batcher.queued() >= 7);
       first.complete(done(entries.getFirst()));
       other.get(30, TimeUnit.SECONDS);
@@ -288,11 +282,10 @@ class CommandBatcherTest {
     int queueCommands = IndexLimits.DEFAULT.queueCommands();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor();
         var batcher =
-            batcher(
-                entry -> {
-                  entryCount.incrementAndGet();
-                  return gate.thenApply(_ -> done(entry));
-                })) {
+            batcher(entry -> {
+              entryCount.incrementAndGet();
+              return gate.thenApply(_ -> done(entry));
+            })) {
       var _ = threads.submit(() -> submit(batcher, "first", COMMAND));
       Waiting.await(() -> entryCount.get() > 0);
       var expiry =

@@ -28,23 +28,22 @@ final class CrashWriter {
     for (int writer = 0; writer < 8; writer++) {
       var name = round + "-" + writer;
       Thread.ofPlatform()
-          .start(
-              () -> {
-                try {
-                  for (int i = 0; ; i++) {
-                    var key = name + "-" + i;
-                    index.submit(
-                        new Command.PutObject(
-                            bucket.id(),
-                            new ObjectKey(key),
-                            RaftIndexTest.object(body(key)),
-                            Precondition.NONE));
-                    out.println("ack " + key);
-                  }
-                } catch (java.io.IOException e) {
-                  throw new java.io.UncheckedIOException(e);
-                }
-              });
+          .start(() -> {
+            try {
+              for (int i = 0; ; i++) {
+                var key = name + "-" + i;
+                index.submit(
+                    new Command.PutObject(
+                        bucket.id(),
+                        new ObjectKey(key),
+                        RaftIndexTest.object(body(key)),
+                        Precondition.NONE));
+                out.println("ack " + key);
+              }
+            } catch (java.io.IOException e) {
+              throw new java.io.UncheckedIOException(e);
+            }
+          });
     }
   }
 }

@@ -371,11 +371,10 @@ class FailingReplicaTest {
       three.replica(gone).disconnect();
 
       // It is repeated if an election comes in between.
-      Waiting.await(
-          () -> {
-            three.replica(leader).resign();
-            return three.replica(successors.getLast()).isLeader();
-          });
+      Waiting.await(() -> {
+        three.replica(leader).resign();
+        return three.replica(successors.getLast()).isLeader();
+      });
       assertThat(three.replica(leader).voters().servers())
           .filteredOn(server -> server.freeBytes().isEmpty())
           .extracting(server -> server.replica().id())

@@ -49,10 +49,9 @@ class FollowerReadsTest {
         var other = create(leader, "other-" + number);
         var own = "own-" + number;
         assertThat(
-                ReadScope.call(
-                    () ->
-                        follower.findBucket(other).isPresent()
-                            && follower.findBucket(create(follower, own)).isPresent()))
+                ReadScope.call(() ->
+                    follower.findBucket(other).isPresent()
+                        && follower.findBucket(create(follower, own)).isPresent()))
             .isTrue();
       }
     }
@@ -67,12 +66,11 @@ class FollowerReadsTest {
     var follower = group.replica(group.follower());
     long before = messageCount(follower);
     var _ =
-        ReadScope.call(
-            () ->
-                List.of(
-                    follower.findBucket("one"),
-                    follower.findBucket("two"),
-                    follower.findBucket("three")));
+        ReadScope.call(() ->
+            List.of(
+                follower.findBucket("one"),
+                follower.findBucket("two"),
+                follower.findBucket("three")));
     return messageCount(follower) - before;
   }
 
@@ -98,23 +96,22 @@ class FollowerReadsTest {
     try (var group = new TestGroup(folder, size, IndexLimits.DEFAULT)) {
       group.startAll();
       var expected = List.of(size == 3, false, false, false, false);
-      Waiting.await(
-          () -> {
-            var replica = PrivateFields.get(group.replica(group.leader()), "replica");
-            var leader = (RaftServer.Division) PrivateFields.get(replica, "division");
-            long term = leader.getInfo().getCurrentTerm();
-            var question = queryOf(group.follower(), term);
-            var found =
-                List.of(
-                    confirmsAlone(leader, question, question),
-                    confirmsAlone(leader, question, new Query.ReadFeatureLevel()),
-                    confirmsAlone(leader, queryOf(question.follower(), term + 1)),
-                    confirmsAlone(leader, queryOf("stranger", term)),
-                    confirmsAlone(leader, queryOf(leader.getId().toString(), term)));
-            return found.equals(expected)
-                && leader.getInfo().isLeaderReady()
-                && leader.getInfo().getCurrentTerm() == term;
-          });
+      Waiting.await(() -> {
+        var replica = PrivateFields.get(group.replica(group.leader()), "replica");
+        var leader = (RaftServer.Division) PrivateFields.get(replica, "division");
+        long term = leader.getInfo().getCurrentTerm();
+        var question = queryOf(group.follower(), term);
+        var found =
+            List.of(
+                confirmsAlone(leader, question, question),
+                confirmsAlone(leader, question, new Query.ReadFeatureLevel()),
+                confirmsAlone(leader, queryOf(question.follower(), term + 1)),
+                confirmsAlone(leader, queryOf("stranger", term)),
+                confirmsAlone(leader, queryOf(leader.getId().toString(), term)));
+        return found.equals(expected)
+            && leader.getInfo().isLeaderReady()
+            && leader.getInfo().getCurrentTerm() == term;
+      });
     }
   }
 

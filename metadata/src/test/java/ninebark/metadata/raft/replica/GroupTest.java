@@ -310,16 +310,15 @@ public class GroupTest {
       all.add(remote);
       var puts =
           IntStream.range(0, 400)
-              .<Callable<Reply.PutObject>>mapToObj(
-                  i ->
-                      () ->
-                          all.get(i % all.size())
-                              .submit(
-                                  new Command.PutObject(
-                                      bucket.id(),
-                                      new ObjectKey("key"),
-                                      RaftIndexTest.object("x"),
-                                      new Precondition.Absent())))
+              .<Callable<Reply.PutObject>>mapToObj(i ->
+                  () ->
+                      all.get(i % all.size())
+                          .submit(
+                              new Command.PutObject(
+                                  bucket.id(),
+                                  new ObjectKey("key"),
+                                  RaftIndexTest.object("x"),
+                                  new Precondition.Absent())))
               .toList();
       int stored = 0;
       for (var put : threads.invokeAll(puts)) {
@@ -361,14 +360,13 @@ public class GroupTest {
   void without_tls_only_loopback_addresses_are_accepted() {
     var far = new IndexPeer("r1", "192.0.2.1", 4000, "az1");
     var group = new IndexGroup(UUID.randomUUID(), List.of(far));
-    assertThatThrownBy(
-            () ->
-                RemoteIndex.connect(
-                    group,
-                    TestGroup.PLAINTEXT,
-                    IndexLimits.DEFAULT,
-                    java.time.InstantSource.system(),
-                    new io.micrometer.core.instrument.simple.SimpleMeterRegistry()))
+    assertThatThrownBy(() ->
+            RemoteIndex.connect(
+                group,
+                TestGroup.PLAINTEXT,
+                IndexLimits.DEFAULT,
+                java.time.InstantSource.system(),
+                new io.micrometer.core.instrument.simple.SimpleMeterRegistry()))
         .hasMessageContaining("without TLS, index replicas must listen on loopback");
   }
 

@@ -168,17 +168,15 @@ class IndexInspectionTest {
       var bucket = RaftIndexTest.bucket(index, "bucket");
       var done = new AtomicBoolean();
       var writer =
-          CompletableFuture.runAsync(
-              () -> {
-                for (int i = 0; !done.get(); i++) {
-                  try {
-                    index.submit(
-                        RaftIndexTest.put(bucket, "k" + i % 20, ("body " + i).repeat(900)));
-                  } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                  }
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            for (int i = 0; !done.get(); i++) {
+              try {
+                index.submit(RaftIndexTest.put(bucket, "k" + i % 20, ("body " + i).repeat(900)));
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            }
+          });
       try {
         for (int look = 0; look < 30; look++) {
           assertThat(index.inspect().damage()).isEmpty();

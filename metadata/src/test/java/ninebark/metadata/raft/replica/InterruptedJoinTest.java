@@ -157,11 +157,10 @@ class InterruptedJoinTest {
     try (var threads = Executors.newSingleThreadExecutor();
         var voters = IndexVoters.connect(founders, TestGroup.PLAINTEXT)) {
       var change =
-          threads.submit(
-              () -> {
-                voters.add(group.group.peer(JOINER));
-                return null;
-              });
+          threads.submit(() -> {
+            voters.add(group.group.peer(JOINER));
+            return null;
+          });
 
       try {
         TestGroup.await(

@@ -350,18 +350,17 @@ class PartitionSplitTest {
       for (var crash : crashes) {
         int number = all.indexOf(crash);
         var name = "-Dcrash=%d of %d, %s".formatted(number, all.size(), crash);
-        threads.execute(
-            () -> {
-              try {
-                var place = folder.resolve("crash-" + number);
-                crash.run(place, seed);
-                Folders.delete(place);
-                System.out.println("MEASURED survived " + name);
-              } catch (Exception | AssertionError failure) {
-                new AssertionError(name, failure).printStackTrace();
-                failures.add(name + ": " + failure);
-              }
-            });
+        threads.execute(() -> {
+          try {
+            var place = folder.resolve("crash-" + number);
+            crash.run(place, seed);
+            Folders.delete(place);
+            System.out.println("MEASURED survived " + name);
+          } catch (Exception | AssertionError failure) {
+            new AssertionError(name, failure).printStackTrace();
+            failures.add(name + ": " + failure);
+          }
+        });
       }
     }
     assertThat(failures).isEmpty();

@@ -145,18 +145,17 @@ public class RaftIndexTest {
       var puts =
           threads.invokeAll(
               IntStream.range(0, 500)
-                  .<Callable<Boolean>>mapToObj(
-                      i ->
-                          () -> {
-                            try {
-                              ScopedValue.where(ClientId.CURRENT, new ClientId("account", "user"))
-                                  .call(() -> index.submit(put(bucket, "k" + i, "b")));
-                              return true;
-                            } catch (IndexBusyException e) {
-                              assertThat(e).hasMessageContaining("expected at most 3 commands");
-                              return false;
-                            }
-                          })
+                  .<Callable<Boolean>>mapToObj(i ->
+                      () -> {
+                        try {
+                          ScopedValue.where(ClientId.CURRENT, new ClientId("account", "user"))
+                              .call(() -> index.submit(put(bucket, "k" + i, "b")));
+                          return true;
+                        } catch (IndexBusyException e) {
+                          assertThat(e).hasMessageContaining("expected at most 3 commands");
+                          return false;
+                        }
+                      })
                   .toList());
       int stored = 0;
       for (var put : puts) {

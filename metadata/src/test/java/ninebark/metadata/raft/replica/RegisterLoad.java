@@ -86,21 +86,20 @@ public final class RegisterLoad implements AutoCloseable {
 
   private void work(int number, Index index) {
     var random = new Random(seed + number);
-    run(
-        () -> {
-          for (int i = 0; !stopped; i++) {
-            int register = i % registers.size();
-            long called = System.nanoTime();
-            switch (random.nextInt(4)) {
-              case 0 -> delete(index, register, called);
-              case 1 -> read(index, register, called);
-              case 2 -> write(index, register, called);
-              default -> writeOnce(index, key(register).value() + "-once-" + number + "-" + i);
-            }
-            slowest.accumulateAndGet(register, (System.nanoTime() - called) / 1_000_000, Math::max);
-            Pace.pause(Duration.ofMillis(random.nextInt(maxPauseMillis)));
-          }
-        });
+    run(() -> {
+      for (int i = 0; !stopped; i++) {
+        int register = i % registers.size();
+        long called = System.nanoTime();
+        switch (random.nextInt(4)) {
+          case 0 -> delete(index, register, called);
+          case 1 -> read(index, register, called);
+          case 2 -> write(index, register, called);
+          default -> writeOnce(index, key(register).value() + "-once-" + number + "-" + i);
+        }
+        slowest.accumulateAndGet(register, (System.nanoTime() - called) / 1_000_000, Math::max);
+        Pace.pause(Duration.ofMillis(random.nextInt(maxPauseMillis)));
+      }
+    });
   }
 
   public interface Work {

@@ -77,11 +77,10 @@ class ReplicaCloseTest {
       var log = (RaftLogBase) division.getRaftLog();
       var lock = (ReentrantReadWriteLock) field(RaftLogBase.class, log, "lock");
       var closing =
-          new FutureTask<>(
-              () -> {
-                index.close();
-                return true;
-              });
+          new FutureTask<>(() -> {
+            index.close();
+            return true;
+          });
 
       try (var _ = log.readLock()) {
         Thread.ofPlatform().daemon().start(closing);

@@ -250,11 +250,10 @@ public final class TestGroup implements AutoCloseable {
   private static <T> void inParallel(Collection<T> all, Action<T> action) throws IOException {
     var tasks = new ArrayList<Callable<Void>>();
     for (var each : all) {
-      tasks.add(
-          () -> {
-            action.on(each);
-            return null;
-          });
+      tasks.add(() -> {
+        action.on(each);
+        return null;
+      });
     }
     try (var threads = Executors.newCachedThreadPool()) {
       for (var task : threads.invokeAll(tasks)) {

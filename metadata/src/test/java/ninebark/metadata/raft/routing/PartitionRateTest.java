@@ -93,13 +93,12 @@ class PartitionRateTest {
     for (var prefix : prefixes) {
       for (int client = 0; client < CLIENTS_PER_PARTITION; client++) {
         var start = prefix + written + "/" + client + "/";
-        clients.add(
-            () -> {
-              for (int at = 0; at < WRITES_PER_CLIENT; at++) {
-                index.submit(RaftIndexTest.put(bucket, start + at, "x".repeat(300)));
-              }
-              return null;
-            });
+        clients.add(() -> {
+          for (int at = 0; at < WRITES_PER_CLIENT; at++) {
+            index.submit(RaftIndexTest.put(bucket, start + at, "x".repeat(300)));
+          }
+          return null;
+        });
       }
     }
     var before = processes.stream().map(ReplicaProcess::cpuTime).toList();

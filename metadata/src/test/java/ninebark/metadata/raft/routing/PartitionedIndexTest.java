@@ -1588,12 +1588,11 @@ class PartitionedIndexTest {
       var snapshots = new HashMap<UUID, MemoryRows>();
       for (int step = 0; step < STEPS; step++) {
         run.step();
-        run.partitions.forEach(
-            (group, partition) -> {
-              if (!snapshots.containsKey(group) || run.random.nextInt(60) == 0) {
-                snapshots.put(group, partition.rows.copy());
-              }
-            });
+        run.partitions.forEach((group, partition) -> {
+          if (!snapshots.containsKey(group) || run.random.nextInt(60) == 0) {
+            snapshots.put(group, partition.rows.copy());
+          }
+        });
       }
       var merged = snapshots.get(new UUID(0, 0));
       var next = PartitionState.boundsOf(merged).next();

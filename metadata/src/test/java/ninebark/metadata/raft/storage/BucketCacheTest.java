@@ -65,12 +65,11 @@ class BucketCacheTest {
   @Test
   void a_bucket_read_during_a_change_is_not_cached() {
     assertThat(
-            find(
-                () -> {
-                  known.beginChange();
-                  known.endChange();
-                  return Optional.of(before);
-                }))
+            find(() -> {
+              known.beginChange();
+              known.endChange();
+              return Optional.of(before);
+            }))
         .contains(before);
 
     assertThat(find(() -> Optional.of(after))).contains(after);

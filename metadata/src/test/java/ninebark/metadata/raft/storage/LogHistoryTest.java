@@ -20,14 +20,13 @@ class LogHistoryTest {
   /** Returns a log whose second term begins at an index, and has commands that no other log has. */
   private static List<EntryId> log(int secondTermStart, int leader) {
     return IntStream.range(0, LENGTH)
-        .mapToObj(
-            index -> {
-              boolean isSecond = index >= secondTermStart;
-              return new EntryId(
-                  new AppliedPosition(isSecond ? 2 : 1, index),
-                  Optional.of(isSecond ? List.of(secondTermStart, leader, index).hashCode() : index)
-                      .filter(_ -> index != 0 && index != secondTermStart));
-            })
+        .mapToObj(index -> {
+          boolean isSecond = index >= secondTermStart;
+          return new EntryId(
+              new AppliedPosition(isSecond ? 2 : 1, index),
+              Optional.of(isSecond ? List.of(secondTermStart, leader, index).hashCode() : index)
+                  .filter(_ -> index != 0 && index != secondTermStart));
+        })
         .toList();
   }
 

@@ -83,15 +83,14 @@ public final class ConfigFile {
   public static NinebarkConfig override(
       NinebarkConfig config, Map<String, Object> values, String source) throws ConfigException {
     var tree = YAML.createObjectNode();
-    values.forEach(
-        (path, value) -> {
-          var keys = path.split("\\.");
-          var parent = tree;
-          for (var key : List.of(keys).subList(0, keys.length - 1)) {
-            parent = parent.withObjectProperty(key);
-          }
-          parent.set(keys[keys.length - 1], YAML.<JsonNode>valueToTree(value));
-        });
+    values.forEach((path, value) -> {
+      var keys = path.split("\\.");
+      var parent = tree;
+      for (var key : List.of(keys).subList(0, keys.length - 1)) {
+        parent = parent.withObjectProperty(key);
+      }
+      parent.set(keys[keys.length - 1], YAML.<JsonNode>valueToTree(value));
+    });
     var reader = new ConfigReader();
     var changed = reader.read(tree, config, "");
     if (!reader.problems().isEmpty()) {

@@ -74,10 +74,8 @@ public record ReceiverConfig(
       require(command.isEmpty(), "command: has no effect for the kind " + kind);
       require(
           url.filter(kind.url::matches)
-              .filter(
-                  text ->
-                      HttpAddress.isValid(
-                          Pattern.compile("^[^:]+").matcher(text).replaceFirst("http")))
+              .filter(text ->
+                  HttpAddress.isValid(Pattern.compile("^[^:]+").matcher(text).replaceFirst("http")))
               .isPresent(),
           "url: expected " + kind.example);
     }

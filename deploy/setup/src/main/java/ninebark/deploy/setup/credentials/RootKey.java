@@ -228,9 +228,8 @@ public record RootKey(Map<String, String> environment, Path file, Optional<KeySe
   /** Returns the key file of a folder, and the files in which its earlier texts were set aside. */
   public static List<Path> filesIn(Path folder) throws IOException {
     return Folders.list(folder).stream()
-        .filter(
-            one ->
-                one.endsWith(FILE) || one.getFileName().toString().startsWith(FILE + ".damaged-"))
+        .filter(one ->
+            one.endsWith(FILE) || one.getFileName().toString().startsWith(FILE + ".damaged-"))
         .sorted()
         .toList();
   }

@@ -241,16 +241,15 @@ public record SharedSecret(String name) {
       String text, TreeMap<Long, Map<Path, Share>> sets, Holders holders) {
     return newest(sets)
         .filter(set -> join(set.getValue().values()).equals(text))
-        .map(
-            set -> {
-              var all = set.getValue().values();
-              var right = new HashMap<>(set.getValue());
-              right
-                  .values()
-                  .removeIf(share -> !Arrays.equals(share.values, interpolate(all, share.number)));
-              return new Verified(
-                  set.getKey(), all.iterator().next().count, Set.copyOf(right.keySet()));
-            })
+        .map(set -> {
+          var all = set.getValue().values();
+          var right = new HashMap<>(set.getValue());
+          right
+              .values()
+              .removeIf(share -> !Arrays.equals(share.values, interpolate(all, share.number)));
+          return new Verified(
+              set.getKey(), all.iterator().next().count, Set.copyOf(right.keySet()));
+        })
         .orElse(new Verified(0, holders.count, Set.of()));
   }
 
@@ -263,10 +262,8 @@ public record SharedSecret(String name) {
   private static Stream<Map.Entry<Long, Map<Path, Share>>> restorable(
       TreeMap<Long, Map<Path, Share>> sets) {
     return sets.descendingMap().entrySet().stream()
-        .filter(
-            set ->
-                set.getValue().size()
-                    >= threshold(set.getValue().values().iterator().next().count));
+        .filter(set ->
+            set.getValue().size() >= threshold(set.getValue().values().iterator().next().count));
   }
 
   /** Returns the text if enough disks have shares of it. */
@@ -293,13 +290,12 @@ public record SharedSecret(String name) {
     for (var disk : disks) {
       on(disk, () -> read(disk))
           .orElse(Map.of())
-          .forEach(
-              (number, share) -> {
-                var set = sets.computeIfAbsent(number, _ -> new LinkedHashMap<>());
-                if (set.values().stream().allMatch(share::complements)) {
-                  set.put(disk, share);
-                }
-              });
+          .forEach((number, share) -> {
+            var set = sets.computeIfAbsent(number, _ -> new LinkedHashMap<>());
+            if (set.values().stream().allMatch(share::complements)) {
+              set.put(disk, share);
+            }
+          });
     }
     return sets;
   }
@@ -342,19 +338,16 @@ public record SharedSecret(String name) {
       RANDOM.nextBytes(coefficients[degree]);
     }
     return IntStream.rangeClosed(1, count)
-        .mapToObj(
-            number -> {
-              var values = new byte[secret.length];
-              for (int degree = threshold - 1; degree >= 0; degree--) {
-                for (int i = 0; i < values.length; i++) {
-                  values[i] =
-                      (byte)
-                          (GaloisField.multiply(values[i] & 0xff, number)
-                              ^ coefficients[degree][i]);
-                }
-              }
-              return new Share(count, number, values);
-            })
+        .mapToObj(number -> {
+          var values = new byte[secret.length];
+          for (int degree = threshold - 1; degree >= 0; degree--) {
+            for (int i = 0; i < values.length; i++) {
+              values[i] =
+                  (byte) (GaloisField.multiply(values[i] & 0xff, number) ^ coefficients[degree][i]);
+            }
+          }
+          return new Share(count, number, values);
+        })
         .toList();
   }
 

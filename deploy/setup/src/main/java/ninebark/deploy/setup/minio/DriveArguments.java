@@ -125,7 +125,8 @@ public final class DriveArguments {
         NINEBARK_CLUSTER_SECRET=... (the same on all machines, from 'openssl rand -hex 32')
       Then run there, with empty drives: ninebark server %s
       Or start one server, and add the others with 'ninebark node invite'. A cluster needs three
-      machines to survive the failure of one. See deploy/docs/operations/GROW.md."""
+      machines to survive the failure of one. See deploy/docs/operations/GROW.md.\
+    """
         .formatted(hosts.size(), String.join(",", hosts), hosts.getFirst(), drives);
   }
 }

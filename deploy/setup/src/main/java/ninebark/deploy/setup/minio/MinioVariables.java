@@ -100,11 +100,10 @@ public record MinioVariables(
   private record Row(List<String> names, Effect effect) {
     boolean matches(String variable) {
       return names.stream()
-          .anyMatch(
-              name ->
-                  name.endsWith("*")
-                      ? variable.startsWith(name.substring(0, name.length() - 1))
-                      : variable.equals(name));
+          .anyMatch(name ->
+              name.endsWith("*")
+                  ? variable.startsWith(name.substring(0, name.length() - 1))
+                  : variable.equals(name));
     }
   }
 
@@ -356,13 +355,12 @@ public record MinioVariables(
     return all.entrySet().stream()
         .filter(other -> Pattern.matches("(?i)" + OFF, other.getValue().strip()))
         .map(other -> Pattern.compile("_ENABLE").split(other.getKey(), 2))
-        .anyMatch(
-            parts ->
-                parts.length == 2
-                    && parts[0].startsWith(PREFIX)
-                    && name.startsWith(parts[0] + "_")
-                    && name.endsWith(parts[1])
-                    && (!name.contains("_ENABLE") || name.equals(String.join("_ENABLE", parts))));
+        .anyMatch(parts ->
+            parts.length == 2
+                && parts[0].startsWith(PREFIX)
+                && name.startsWith(parts[0] + "_")
+                && name.endsWith(parts[1])
+                && (!name.contains("_ENABLE") || name.equals(String.join("_ENABLE", parts))));
   }
 
   /** Returns a text of the table without its Markdown. */
@@ -396,25 +394,24 @@ public record MinioVariables(
   /** Declares the enabled web servers under their names, so that their ARNs stay the same. */
   private static void addWebhooks(Map<String, String> all, Map<String, Object> settings) {
     var destinations = new TreeMap<String, Object>();
-    all.forEach(
-        (name, value) -> {
-          if (name.startsWith(WEBHOOK + "ENABLE") && Pattern.matches("(?i)" + ON, value.strip())) {
-            var suffix = name.substring((WEBHOOK + "ENABLE").length());
-            var url = all.getOrDefault(WEBHOOK + "ENDPOINT" + suffix, "").strip();
-            var token = all.getOrDefault(WEBHOOK + "AUTH_TOKEN" + suffix, "").strip();
-            destinations.put(
-                suffix.isEmpty() ? "_" : suffix.substring(1),
-                token.isEmpty()
-                    ? Map.of("url", url)
-                    : Map.of(
-                        "url",
-                        url,
-                        "secret",
-                        Texts.withoutPrefix("Bearer ", token),
-                        "properties",
-                        Map.of("authorization", "bearer")));
-          }
-        });
+    all.forEach((name, value) -> {
+      if (name.startsWith(WEBHOOK + "ENABLE") && Pattern.matches("(?i)" + ON, value.strip())) {
+        var suffix = name.substring((WEBHOOK + "ENABLE").length());
+        var url = all.getOrDefault(WEBHOOK + "ENDPOINT" + suffix, "").strip();
+        var token = all.getOrDefault(WEBHOOK + "AUTH_TOKEN" + suffix, "").strip();
+        destinations.put(
+            suffix.isEmpty() ? "_" : suffix.substring(1),
+            token.isEmpty()
+                ? Map.of("url", url)
+                : Map.of(
+                    "url",
+                    url,
+                    "secret",
+                    Texts.withoutPrefix("Bearer ", token),
+                    "properties",
+                    Map.of("authorization", "bearer")));
+      }
+    });
     if (!destinations.isEmpty()) {
       settings.put("gateway.destinations", destinations);
     }
@@ -554,14 +551,13 @@ public record MinioVariables(
   /** Returns the table of all variables for the user page. */
   static String table() {
     return ROWS.stream()
-        .map(
-            row ->
-                "| %s | %s |\n"
-                    .formatted(
-                        row.names.stream()
-                            .map(name -> "`" + name + "`")
-                            .collect(Collectors.joining(", ")),
-                        describe(row.effect)))
+        .map(row ->
+            "| %s | %s |\n"
+                .formatted(
+                    row.names.stream()
+                        .map(name -> "`" + name + "`")
+                        .collect(Collectors.joining(", ")),
+                    describe(row.effect)))
         .collect(Collectors.joining("", "| variable | here |\n|---|---|\n", ""));
   }
 

@@ -109,18 +109,14 @@ public record ClusterMapUpdate(Index index, NinebarkConfig config, DataFolder da
   public static void warnOfUnknownDisks(ClusterMap map, NinebarkConfig config) {
     config
         .deviceClasses()
-        .forEach(
-            (label, names) ->
-                names.stream()
-                    .filter(
-                        name ->
-                            map.disks().stream()
-                                .noneMatch(disk -> DeviceClasses.isMatch(disk, name)))
-                    .forEach(
-                        name ->
-                            LOG.warn(
-                                "device-classes.{}: found '{}', expected a folder, node or id of 'ninebark disk list'",
-                                label,
-                                name)));
+        .forEach((label, names) ->
+            names.stream()
+                .filter(name ->
+                    map.disks().stream().noneMatch(disk -> DeviceClasses.isMatch(disk, name)))
+                .forEach(name ->
+                    LOG.warn(
+                        "device-classes.{}: found '{}', expected a folder, node or id of 'ninebark disk list'",
+                        label,
+                        name)));
   }
 }

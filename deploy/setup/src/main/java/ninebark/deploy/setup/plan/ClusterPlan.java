@@ -119,12 +119,11 @@ public final class ClusterPlan {
     Map<String, ChosenCodes.Schemes> chosen = new HashMap<>();
     config
         .classes()
-        .forEach(
-            (name, storageClass) -> {
-              if (storageClass.scheme().isEmpty()) {
-                chosen.put(name, planner.kinds(name).schemes());
-              }
-            });
+        .forEach((name, storageClass) -> {
+          if (storageClass.scheme().isEmpty()) {
+            chosen.put(name, planner.kinds(name).schemes());
+          }
+        });
     return map.withGroups(map.groups())
         .withDisks(map.disks().stream().map(disk -> disk.onNode(node, az)).toList())
         .withCodes(
@@ -173,13 +172,11 @@ public final class ClusterPlan {
         .filter(disk -> !used.contains(disk))
         .flatMap(disk -> disk.deviceClass().stream())
         .distinct()
-        .map(
-            label ->
-                "no storage class uses %1$s (%2$s); to change that, set 'device-class: %1$s' in a storage class"
-                    .formatted(
-                        label,
-                        Amounts.count(
-                            DeviceClasses.disksOf(map, Optional.of(label)).size(), "disk")))
+        .map(label ->
+            "no storage class uses %1$s (%2$s); to change that, set 'device-class: %1$s' in a storage class"
+                .formatted(
+                    label,
+                    Amounts.count(DeviceClasses.disksOf(map, Optional.of(label)).size(), "disk")))
         .toList();
   }
 

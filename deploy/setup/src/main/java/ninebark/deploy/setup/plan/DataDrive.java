@@ -36,12 +36,11 @@ record DataDrive(Path folder, Path mountPoint, Path inside) {
     var real = real(named);
     try {
       return Drives.mountOf(real, mounts)
-          .map(
-              mount -> {
-                var point = Path.of(mount.mountPoint());
-                return new DataDrive(
-                    named, point, Path.of(mount.root()).resolve(point.relativize(real)));
-              });
+          .map(mount -> {
+            var point = Path.of(mount.mountPoint());
+            return new DataDrive(
+                named, point, Path.of(mount.root()).resolve(point.relativize(real)));
+          });
     } catch (InvalidPathException _) {
       // The host's character set lacks a letter of the folder that a container has mounted.
       return Optional.empty();
@@ -141,10 +140,8 @@ record DataDrive(Path folder, Path mountPoint, Path inside) {
     try {
       return Optional.of(Files.readAllLines(disk.resolve(FILE)))
           .filter(lines -> lines.size() == 4 && lines.getFirst().equals(HEAD))
-          .map(
-              lines ->
-                  new DataDrive(
-                      Path.of(lines.get(1)), Path.of(lines.get(2)), Path.of(lines.get(3))));
+          .map(lines ->
+              new DataDrive(Path.of(lines.get(1)), Path.of(lines.get(2)), Path.of(lines.get(3))));
     } catch (IOException | InvalidPathException missingOrDamaged) {
       return Optional.empty();
     }

@@ -97,13 +97,12 @@ public final class DiskFolders {
       refuse(
           disks.stream()
               .filter(disk -> Drives.of(disk).mountPoint().equals("/"))
-              .map(
-                  disk ->
-                      disk
-                          + ": found a folder of the system disk, expected a drive; is it mounted?"
-                          + " To try folders of the system disk, write this to ninebark.yaml:"
-                          + " disks: "
-                          + disks)
+              .map(disk ->
+                  disk
+                      + ": found a folder of the system disk, expected a drive; is it mounted?"
+                      + " To try folders of the system disk, write this to ninebark.yaml:"
+                      + " disks: "
+                      + disks)
               .limit(1)
               .toList());
     }
@@ -267,12 +266,11 @@ public final class DiskFolders {
       return;
     }
     var disks = new ArrayList<DiskLocation>();
-    identities.forEach(
-        (folder, found) ->
-            disks.add(
-                new DiskLocation(found.disk(), found.node(), found.node(), found.az(), 1)
-                    .withIncarnation(found.incarnation())
-                    .withDrive(Drives.of(folder))));
+    identities.forEach((folder, found) ->
+        disks.add(
+            new DiskLocation(found.disk(), found.node(), found.node(), found.az(), 1)
+                .withIncarnation(found.incarnation())
+                .withDrive(Drives.of(folder))));
     if (disks.stream().map(DiskLocation::disk).distinct().count() == disks.size()) {
       IndexMirrors.requireQuorum(config.data().resolve(DataFolder.INDEX), disks);
     }
@@ -491,10 +489,9 @@ public final class DiskFolders {
         : config.disks().stream()
             .filter(other -> Drives.of(other).isMounted())
             .findFirst()
-            .map(
-                other ->
-                    "disks: %s: found a folder of %s, expected a drive as at %s; is it mounted?"
-                        .formatted(folder, Drives.of(folder).mountPoint(), other));
+            .map(other ->
+                "disks: %s: found a folder of %s, expected a drive as at %s; is it mounted?"
+                    .formatted(folder, Drives.of(folder).mountPoint(), other));
   }
 
   /**
@@ -534,12 +531,11 @@ public final class DiskFolders {
     }
     refuse(
         unlisted.stream()
-            .map(
-                disk ->
-                    ("disks: %1$s is missing, which holds disk %2$s of this store; name all its"
-                            + " drives, also failed ones. To give it up, start with it, then run"
-                            + " 'ninebark disk drain %2$s --yes' and 'ninebark disk remove %2$s'")
-                        .formatted(disk.drive().folder(), disk.disk().toString().substring(0, 8)))
+            .map(disk ->
+                ("disks: %1$s is missing, which holds disk %2$s of this store; name all its"
+                        + " drives, also failed ones. To give it up, start with it, then run"
+                        + " 'ninebark disk drain %2$s --yes' and 'ninebark disk remove %2$s'")
+                    .formatted(disk.drive().folder(), disk.disk().toString().substring(0, 8)))
             .toList());
   }
 
@@ -713,14 +709,13 @@ public final class DiskFolders {
     var az =
         identity
             .map(DiskIdentity::az)
-            .orElseGet(
-                () ->
-                    counts.entrySet().stream()
-                        .min(
-                            Map.Entry.<String, Integer>comparingByValue()
-                                .thenComparing(Map.Entry.comparingByKey()))
-                        .orElseThrow()
-                        .getKey());
+            .orElseGet(() ->
+                counts.entrySet().stream()
+                    .min(
+                        Map.Entry.<String, Integer>comparingByValue()
+                            .thenComparing(Map.Entry.comparingByKey()))
+                    .orElseThrow()
+                    .getKey());
     createLink(root.resolve(az), folder);
     counts.merge(az, 1, Integer::sum);
   }

@@ -102,10 +102,9 @@ public record Planning(
     // A code that is no more expensive is welcome, however full the store is.
     double addedBytes =
         before.groups().stream()
-            .mapToDouble(
-                group ->
-                    (double) stored.in(Stream.of(group))
-                        * (overhead(scheme) - overhead(group.scheme())))
+            .mapToDouble(group ->
+                (double) stored.in(Stream.of(group))
+                    * (overhead(scheme) - overhead(group.scheme())))
             .sum();
     var shortage = shape.shortage(stored).filter(_ -> addedBytes > 0);
     if (shortage.isPresent()) {

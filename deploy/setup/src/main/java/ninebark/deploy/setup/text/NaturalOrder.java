@@ -12,9 +12,8 @@ public final class NaturalOrder {
   private NaturalOrder() {}
 
   public static <T> Comparator<T> of(Function<T, String> name) {
-    return Comparator.comparing(
-        one ->
-            Texts.replace(
-                name.apply(one), NUMBER, digits -> "0".repeat(18 - digits.length()) + digits));
+    return Comparator.comparing(one ->
+        Texts.replace(
+            name.apply(one), NUMBER, digits -> "0".repeat(18 - digits.length()) + digits));
   }
 }

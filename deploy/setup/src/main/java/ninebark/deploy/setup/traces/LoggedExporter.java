@@ -32,20 +32,19 @@ record LoggedExporter(SpanExporter exporter, String host, AtomicBoolean failing)
   @Override
   public CompletableResultCode export(Collection<SpanData> spans) {
     var result = send(spans);
-    return result.whenComplete(
-        () -> {
-          boolean failed = !result.isSuccess();
-          if (failing.getAndSet(failed) != failed) {
-            if (failed) {
-              LOG.warn(
-                  "traces are lost: {} does not accept them: {}",
-                  host,
-                  String.valueOf(result.getFailureThrowable()));
-            } else {
-              LOG.info("{} accepts traces again", host);
-            }
-          }
-        });
+    return result.whenComplete(() -> {
+      boolean failed = !result.isSuccess();
+      if (failing.getAndSet(failed) != failed) {
+        if (failed) {
+          LOG.warn(
+              "traces are lost: {} does not accept them: {}",
+              host,
+              String.valueOf(result.getFailureThrowable()));
+        } else {
+          LOG.info("{} accepts traces again", host);
+        }
+      }
+    });
   }
 
   private CompletableResultCode send(Collection<SpanData> spans) {

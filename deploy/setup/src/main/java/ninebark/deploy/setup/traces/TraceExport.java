@@ -88,10 +88,9 @@ public final class TraceExport implements Tracer {
   public Trace begin(Optional<String> parent) {
     var caller =
         parent
-            .map(
-                header ->
-                    W3CTraceContextPropagator.getInstance()
-                        .extract(Context.root(), header, TraceExport::header))
+            .map(header ->
+                W3CTraceContextPropagator.getInstance()
+                    .extract(Context.root(), header, TraceExport::header))
             .filter(context -> Span.fromContext(context).getSpanContext().isValid());
     // The library's own sampler would cost more than all steps of a fast request.
     if (caller.isEmpty() && ThreadLocalRandom.current().nextDouble() >= sampleRatio) {

@@ -185,29 +185,28 @@ class ConfigFileTest {
 
   @Test
   void all_problems_are_reported_together_with_their_paths() {
-    assertThatThrownBy(
-            () ->
-                ConfigFile.parse(
-                    """
-                    listn: 1
-                    listen: nowhere
-                    topology: 16
-                    garbage-collection:
-                      grace: -1 s
-                    scrub: {max-bytes-per-second: many}
-                    disks: [/mnt/d1]
-                    repair: {repairs-at-once: 99999999999}
-                    gateway: {signature-version-two: maybe}
-                    classes:
-                      STANDARD: {scheme: "RS(30,2)"}
-                      GLACIER: {compression: lz4, archive: {bulk: soon}}
-                      COLD: {archive: {standard: 3 h}}
-                    accounts:
-                      - id: short
-                        display-name: x
-                        keys: []
-                    """,
-                    "bad.yaml"))
+    assertThatThrownBy(() ->
+            ConfigFile.parse(
+                """
+                listn: 1
+                listen: nowhere
+                topology: 16
+                garbage-collection:
+                  grace: -1 s
+                scrub: {max-bytes-per-second: many}
+                disks: [/mnt/d1]
+                repair: {repairs-at-once: 99999999999}
+                gateway: {signature-version-two: maybe}
+                classes:
+                  STANDARD: {scheme: "RS(30,2)"}
+                  GLACIER: {compression: lz4, archive: {bulk: soon}}
+                  COLD: {archive: {standard: 3 h}}
+                accounts:
+                  - id: short
+                    display-name: x
+                    keys: []
+                """,
+                "bad.yaml"))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("bad.yaml")
         .hasMessageContaining(

@@ -52,10 +52,8 @@ class RootKeyTest {
     Files.writeString(file, "not a key");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
     assertThatThrownBy(this::obtain).hasMessageContaining("64 hexadecimal digits");
-    assertThatThrownBy(
-            () ->
-                new RootKey(Map.of(RootKey.VARIABLE, "abc"), file, Optional.empty())
-                    .require(() -> {}))
+    assertThatThrownBy(() ->
+            new RootKey(Map.of(RootKey.VARIABLE, "abc"), file, Optional.empty()).require(() -> {}))
         .hasMessageContaining(RootKey.VARIABLE);
   }
 

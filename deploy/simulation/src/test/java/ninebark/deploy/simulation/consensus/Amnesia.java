@@ -44,11 +44,9 @@ final class Amnesia {
     return victim.orElse(machine).equals(machine)
         && schedule.operator.isReady()
         && schedule.groups().stream()
-            .allMatch(
-                group ->
-                    schedule.wanted().stream()
-                        .noneMatch(
-                            each -> !each.equals(machine) && schedule.lacksVote(each, group)));
+            .allMatch(group ->
+                schedule.wanted().stream()
+                    .noneMatch(each -> !each.equals(machine) && schedule.lacksVote(each, group)));
   }
 
   void loseFolder(Machine machine) throws IOException {
@@ -82,11 +80,9 @@ final class Amnesia {
       var ends = new TreeMap<UUID, Long>();
       schedule
           .groups()
-          .forEach(
-              group ->
-                  ends.put(
-                      group,
-                      Math.max(machine.highestIndex, schedule.invariants(group).lastIndex())));
+          .forEach(group ->
+              ends.put(
+                  group, Math.max(machine.highestIndex, schedule.invariants(group).lastIndex())));
       backup = Optional.of(new Backup(machine, ends));
       copy(machine.folder, backup.get().folder());
       awaitWitness(backup.get());
@@ -145,11 +141,10 @@ final class Amnesia {
     var file = taken.machine.disk.resolve("drive-positions");
     var positions = Files.exists(file) ? Files.readString(file) : "";
     return taken.ends.entrySet().stream()
-        .allMatch(
-            end -> {
-              var line = Pattern.compile(end.getKey() + " (\\d+)").matcher(positions);
-              return line.find() && Long.parseLong(line.group(1)) > end.getValue();
-            });
+        .allMatch(end -> {
+          var line = Pattern.compile(end.getKey() + " (\\d+)").matcher(positions);
+          return line.find() && Long.parseLong(line.group(1)) > end.getValue();
+        });
   }
 
   private static void copy(Path from, Path to) throws IOException {

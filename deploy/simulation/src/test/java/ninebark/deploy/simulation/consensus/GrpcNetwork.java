@@ -320,18 +320,17 @@ final class GrpcNetwork {
     }
 
     private void transmit(Q message) {
-      request(
-          () -> {
-            Runnable handler = () -> served.listener.onMessage(message);
-            schedule
-                .invariantsOf(message)
-                .ifPresentOrElse(
-                    group -> {
-                      received.add(message);
-                      group.receive(target, message, handler);
-                    },
-                    handler);
-          });
+      request(() -> {
+        Runnable handler = () -> served.listener.onMessage(message);
+        schedule
+            .invariantsOf(message)
+            .ifPresentOrElse(
+                group -> {
+                  received.add(message);
+                  group.receive(target, message, handler);
+                },
+                handler);
+      });
     }
 
     @Override

@@ -139,17 +139,16 @@ final class Invariants {
   private void checkFsynced(Machine machine, Predicate<DivisionInfo> isConcerned) {
     var replica = machine.replicas.get(group);
     boolean isRight =
-        schedule.preemptions.without(
-            () -> {
-              var log = (RaftLogBase) replica.getRaftLog();
-              try (var _ = log.readLock()) {
-                var synced =
-                    log.isOpened() && isConcerned.test(replica.getInfo())
-                        ? log.getTermIndex(Math.min(log.getFlushIndex(), log.getNextIndex() - 1))
-                        : null;
-                return synced == null || isDurable(machine, synced);
-              }
-            });
+        schedule.preemptions.without(() -> {
+          var log = (RaftLogBase) replica.getRaftLog();
+          try (var _ = log.readLock()) {
+            var synced =
+                log.isOpened() && isConcerned.test(replica.getInfo())
+                    ? log.getTermIndex(Math.min(log.getFlushIndex(), log.getNextIndex() - 1))
+                    : null;
+            return synced == null || isDurable(machine, synced);
+          }
+        });
     require(isRight, "an unsynced entry counts as fsynced", machine);
   }
 
@@ -204,13 +203,12 @@ final class Invariants {
   /** Returns the sets of voters of which a leader may need a majority. */
   List<Set<String>> quorums() {
     var all = new ArrayList<>(List.of(voters()));
-    configurations.forEach(
-        (position, voters) -> {
-          if (position.getIndex() >= committedVoters.lastKey()) {
-            all.add(ids(voters.getPeersList()));
-            all.add(ids(voters.getOldPeersList()));
-          }
-        });
+    configurations.forEach((position, voters) -> {
+      if (position.getIndex() >= committedVoters.lastKey()) {
+        all.add(ids(voters.getPeersList()));
+        all.add(ids(voters.getOldPeersList()));
+      }
+    });
     for (var voters : candidacies.values()) {
       if (voters.getLogEntryIndex() > committedVoters.lastKey()) {
         all.add(ids(voters.getCurrentPeers().stream().map(RaftPeer::getRaftPeerProto).toList()));
@@ -482,11 +480,9 @@ final class Invariants {
     promiseEntry(machine, term, position);
     var replica = machine.replicas.get(group);
     require(
-        schedule.preemptions.without(
-            () ->
-                replica.getInfo().getCurrentTerm() != term
-                    || (replica.getRaftLog().getFlushIndex() >= index
-                        && isDurable(machine, position))),
+        schedule.preemptions.without(() ->
+            replica.getInfo().getCurrentTerm() != term
+                || (replica.getRaftLog().getFlushIndex() >= index && isDurable(machine, position))),
         "an entry was acknowledged before its fsync",
         machine,
         position);
@@ -499,19 +495,18 @@ final class Invariants {
     promised
         .candidates
         .tailMap(afterTerm, false)
-        .forEach(
-            (term, last) -> {
-              var before = promised.acknowledged.lowerEntry(term);
-              if (before != null && !isDispensable(voter, last)) {
-                require(
-                    before.getValue().compareTo(last) <= 0,
-                    "a vote ignored an acknowledged entry",
-                    voter,
-                    term,
-                    before.getValue(),
-                    last);
-              }
-            });
+        .forEach((term, last) -> {
+          var before = promised.acknowledged.lowerEntry(term);
+          if (before != null && !isDispensable(voter, last)) {
+            require(
+                before.getValue().compareTo(last) <= 0,
+                "a vote ignored an acknowledged entry",
+                voter,
+                term,
+                before.getValue(),
+                last);
+          }
+        });
   }
 
   /**
@@ -562,13 +557,9 @@ final class Invariants {
     }
     firstIndexes
         .tailMap(term, false)
-        .forEach(
-            (later, index) ->
-                require(
-                    index > entry.getIndex(),
-                    "a leader lacks a committed entry",
-                    later,
-                    own.position));
+        .forEach((later, index) ->
+            require(
+                index > entry.getIndex(), "a leader lacks a committed entry", later, own.position));
     if (configurations.containsKey(own.position)) {
       committedVoters.put(entry.getIndex(), ids(configurations.get(own.position).getPeersList()));
     }

@@ -207,11 +207,8 @@ final class Load {
   void requireLinearizable() {
     // A write that was neither acknowledged nor read explains nothing.
     pending.keySet().retainAll(seen);
-    pending.forEach(
-        (value, write) ->
-            histories
-                .get(write.key)
-                .unacknowledged(new KeyHistory.Step.Write(value), write.called));
+    pending.forEach((value, write) ->
+        histories.get(write.key).unacknowledged(new KeyHistory.Step.Write(value), write.called));
     for (var history : histories) {
       var violation = history.violation();
       if (violation.isPresent()) {

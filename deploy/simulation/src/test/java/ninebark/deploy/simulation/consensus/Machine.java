@@ -151,19 +151,18 @@ final class Machine {
 
   /** Closes the replicas in good order, and starts a new process. */
   void restart() {
-    index.ifPresent(
-        open ->
-            process.start(
-                "stop",
-                () -> {
-                  try {
-                    open.resign(Duration.ofSeconds(schedule.random.nextInt(3)));
-                    open.close();
-                    exit(new IOException("stopped"));
-                  } catch (IOException failure) {
-                    exit(failure);
-                  }
-                }));
+    index.ifPresent(open ->
+        process.start(
+            "stop",
+            () -> {
+              try {
+                open.resign(Duration.ofSeconds(schedule.random.nextInt(3)));
+                open.close();
+                exit(new IOException("stopped"));
+              } catch (IOException failure) {
+                exit(failure);
+              }
+            }));
     index = Optional.empty();
   }
 
@@ -171,37 +170,35 @@ final class Machine {
   void timeOut() {
     replicas
         .values()
-        .forEach(
-            replica ->
-                process.start(
-                    "timeout",
-                    () -> {
-                      try {
-                        if (groups.isPresent()
-                            && groups
-                                .get()
-                                .standAgainst(
-                                    replica.getMemberId().getGroupId(),
-                                    replica.getInfo().getCurrentTerm())) {
-                          schedule.count("early timeouts");
-                        }
-                      } catch (IOException refused) {
-                        schedule.log("{} does not stand: {}", id, refused);
-                      }
-                    }));
+        .forEach(replica ->
+            process.start(
+                "timeout",
+                () -> {
+                  try {
+                    if (groups.isPresent()
+                        && groups
+                            .get()
+                            .standAgainst(
+                                replica.getMemberId().getGroupId(),
+                                replica.getInfo().getCurrentTerm())) {
+                      schedule.count("early timeouts");
+                    }
+                  } catch (IOException refused) {
+                    schedule.log("{} does not stand: {}", id, refused);
+                  }
+                }));
   }
 
   /**
    * Repeats a client's entry many times at the leaders on this machine, so that their logs grow.
    */
   void flood() {
-    replicas.forEach(
-        (group, replica) ->
-            schedule
-                .invariants(group)
-                .newestCommands
-                .filter(_ -> replica.getInfo().isLeader())
-                .ifPresent(commands -> process.start("flood", () -> repeat(replica, commands))));
+    replicas.forEach((group, replica) ->
+        schedule
+            .invariants(group)
+            .newestCommands
+            .filter(_ -> replica.getInfo().isLeader())
+            .ifPresent(commands -> process.start("flood", () -> repeat(replica, commands))));
   }
 
   private void repeat(RaftServer.Division leader, ByteString commands) {
@@ -288,14 +285,13 @@ final class Machine {
     return id
         + ": "
         + info(group)
-            .map(
-                its ->
-                    "%s %s, term %d, applied %d"
-                        .formatted(
-                            its.getLifeCycleState(),
-                            its.getCurrentRole(),
-                            its.getCurrentTerm(),
-                            appliedIndex(group)))
+            .map(its ->
+                "%s %s, term %d, applied %d"
+                    .formatted(
+                        its.getLifeCycleState(),
+                        its.getCurrentRole(),
+                        its.getCurrentTerm(),
+                        appliedIndex(group)))
             .orElse("no replica " + exit)
         + (isResyncing(group) ? ", resyncs" : "")
         + (index.isEmpty() ? ", not open" : "");

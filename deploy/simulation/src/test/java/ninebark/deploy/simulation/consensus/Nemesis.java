@@ -263,11 +263,10 @@ final class Nemesis {
     schedule.count("faults");
     try {
       var undo = begin(fault, victim);
-      repairs.add(
-          () -> {
-            schedule.log("end of fault {} at {}", fault, victim);
-            undo.run();
-          });
+      repairs.add(() -> {
+        schedule.log("end of fault {} at {}", fault, victim);
+        undo.run();
+      });
       return repairs.getLast();
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);

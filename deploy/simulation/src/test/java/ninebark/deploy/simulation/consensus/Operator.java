@@ -51,16 +51,15 @@ final class Operator {
   }
 
   void run() {
-    insist(
-        () ->
-            index =
-                PartitionedIndex.connect(
-                    schedule.everyServer,
-                    Schedule.TRANSPORT,
-                    schedule.limits,
-                    InstantSource.system(),
-                    new CompositeMeterRegistry(),
-                    schedule.gateway.newActivity()));
+    insist(() ->
+        index =
+            PartitionedIndex.connect(
+                schedule.everyServer,
+                Schedule.TRANSPORT,
+                schedule.limits,
+                InstantSource.system(),
+                new CompositeMeterRegistry(),
+                schedule.gateway.newActivity()));
     schedule.load.run(schedule.gateway, index);
     long level = schedule.hasIdlePeriod() ? Query.ShareDemand.LEVEL : Upgrade.OLDEST_LEVEL;
     insist(() -> index.submit(new Command.RaiseFeatureLevel(level)));
@@ -137,12 +136,11 @@ final class Operator {
     schedule.gateway.process.start(
         "hand-over",
         () ->
-            attempt(
-                () -> {
-                  try (var voters =
-                      IndexVoters.connect(schedule.everyServer.of(group), Schedule.TRANSPORT)) {
-                    voters.transferLeadership(successor);
-                  }
-                }));
+            attempt(() -> {
+              try (var voters =
+                  IndexVoters.connect(schedule.everyServer.of(group), Schedule.TRANSPORT)) {
+                voters.transferLeadership(successor);
+              }
+            }));
   }
 }

@@ -365,18 +365,16 @@ final class Schedule {
 
   private boolean isMajority(List<Machine> machines) {
     return groups().stream()
-        .allMatch(
-            group -> {
-              var voting =
-                  machines.stream()
-                      .filter(each -> !lacksVote(each, group))
-                      .map(each -> each.id)
-                      .toList();
-              return invariants(group).quorums().stream()
-                  .allMatch(
-                      voters ->
-                          voters.stream().filter(voting::contains).count() > voters.size() / 2);
-            });
+        .allMatch(group -> {
+          var voting =
+              machines.stream()
+                  .filter(each -> !lacksVote(each, group))
+                  .map(each -> each.id)
+                  .toList();
+          return invariants(group).quorums().stream()
+              .allMatch(
+                  voters -> voters.stream().filter(voting::contains).count() > voters.size() / 2);
+        });
   }
 
   /**
@@ -398,11 +396,10 @@ final class Schedule {
           () ->
               servers.stream()
                   .filter(each -> invariants(group).voters().contains(each.id))
-                  .allMatch(
-                      each ->
-                          each.index.isPresent()
-                              && each.appliedIndex(group) >= committed
-                              && !each.isResyncing(group)));
+                  .allMatch(each ->
+                      each.index.isPresent()
+                          && each.appliedIndex(group) >= committed
+                          && !each.isResyncing(group)));
     }
     for (var server : servers) {
       if (Files.exists(server.folder.resolve("kept"))) {
@@ -424,14 +421,13 @@ final class Schedule {
 
   private String describe() {
     var text = new StringBuilder();
-    invariants.forEach(
-        (group, its) -> {
-          text.append("\n  ")
-              .append(nameOf(group))
-              .append(' ')
-              .append(its.quorums().stream().distinct().toList());
-          wanted().forEach(each -> text.append("\n    ").append(each.describe(group)));
-        });
+    invariants.forEach((group, its) -> {
+      text.append("\n  ")
+          .append(nameOf(group))
+          .append(' ')
+          .append(its.quorums().stream().distinct().toList());
+      wanted().forEach(each -> text.append("\n    ").append(each.describe(group)));
+    });
     return text.toString();
   }
 

@@ -150,14 +150,13 @@ public final class SimulatedCalls {
       Logger log,
       Supplier<String> message) {
     delayedExecutor(delay.getDuration(), delay.getUnit())
-        .execute(
-            () -> {
-              try {
-                task.run();
-              } catch (Throwable failure) {
-                log.error(message.get(), failure);
-              }
-            });
+        .execute(() -> {
+          try {
+            task.run();
+          } catch (Throwable failure) {
+            log.error(message.get(), failure);
+          }
+        });
   }
 
   /** A leader polls without waiting until the next millisecond has begun. */
