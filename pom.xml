@@ -42,50 +42,53 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <!-- 3.3.1 changes how the voters are stored: see metadata/DECISIONS.md. -->
     <ratis.version>3.3.0</ratis.version>
-    <ratis.thirdparty.version>1.1.0</ratis.thirdparty.version>
-    <rocksdb.version>10.10.1.1</rocksdb.version>
+    <!-- Ratis's own copies of gRPC and Netty. Those that Ratis 3.3.0 names have advisories. -->
+    <ratis.thirdparty.version>1.1.2</ratis.thirdparty.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <conscrypt.version>2.10.0</conscrypt.version>
-    <zstd.version>1.5.7-28</zstd.version>
-    <backblaze.version>1.5</backblaze.version>
-    <jackson.version>3.2.4</jackson.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <zstd.version>1.6.0-3</zstd.version>
+    <backblaze.version>1.6</backblaze.version>
+    <jackson.version>3.3.1</jackson.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <jmh.version>1.37</jmh.version>
-    <junit.version>5.14.4</junit.version>
+    <!-- The project is bound to JUnit 5. -->
+    <junit.version>5.14.5</junit.version>
     <!-- From 1.10 on it prints text into every test log that is not about tests. -->
     <jqwik.version>1.9.3</jqwik.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <!-- Model checker for hand-overs between threads; runs on JDK 25. -->
     <lincheck.version>3.7</lincheck.version>
     <!-- Finds calls that block an event loop; runs on JDK 25. -->
-    <blockhound.version>1.0.18.RELEASE</blockhound.version>
+    <blockhound.version>1.0.19.RELEASE</blockhound.version>
     <!-- Coverage and mutation testing, which .ci/coverage and .ci/mutation fetch. Both read the class files of JDK 25. -->
     <jacoco.version>0.8.16</jacoco.version>
-    <pitest.version>1.30.2</pitest.version>
+    <pitest.version>1.31.0</pitest.version>
     <pitest.junit.version>1.2.3</pitest.junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awssdk.version>2.56.0</awssdk.version>
-    <awscrt.version>0.48.4</awscrt.version>
+    <awssdk.version>2.59.7</awssdk.version>
+    <awscrt.version>0.50.1</awscrt.version>
     <picocli.version>4.7.7</picocli.version>
     <caffeine.version>3.3.1</caffeine.version>
     <pcollections.version>5.0.0</pcollections.version>
-    <re2j.version>1.8</re2j.version>
+    <re2j.version>1.9</re2j.version>
     <kafka.version>4.4.0</kafka.version>
-    <nats.version>2.26.4</nats.version>
-    <rabbitmq.version>5.38.0</rabbitmq.version>
+    <nats.version>2.27.0</nats.version>
+    <rabbitmq.version>5.39.0</rabbitmq.version>
     <paho.version>1.2.5</paho.version>
     <jedis.version>8.0.2</jedis.version>
     <angus-mail.version>2.0.5</angus-mail.version>
     <subethasmtp.version>7.2.2</subethasmtp.version>
-    <nimbus.version>10.11.1</nimbus.version>
+    <nimbus.version>10.11.2</nimbus.version>
     <unboundid.version>7.0.7</unboundid.version>
-    <hash4j.version>0.31.0</hash4j.version>
-    <parquet.version>2.3</parquet.version>
+    <hash4j.version>0.32.0</hash4j.version>
+    <parquet.version>2.4</parquet.version>
     <!-- Parquet's own copy of Jackson 2. The one that parquet-floor 2.3 names has advisories. -->
     <parquet.jackson.version>1.18.2</parquet.jackson.version>
-    <opentelemetry.version>1.69.0</opentelemetry.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <opentelemetry.proto.version>1.11.0-alpha</opentelemetry.proto.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <axe.version>4.6.3</axe.version>
@@ -94,9 +97,9 @@
     <preact.version>10.26.4</preact.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
-    <surefire.version>3.6.1</surefire.version>
-    <errorprone.version>2.50.0</errorprone.version>
+    <logback.version>1.6.10</logback.version>
+    <surefire.version>3.7.0</surefire.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <googlejavaformat.version>2.0.0</googlejavaformat.version>
 
     <!-- Error Prone takes most of the compiler's time: the launcher leaves it out where somebody only wants to run the store. -->
@@ -269,6 +272,11 @@
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-metrics-default</artifactId>
         <version>${ratis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-thirdparty-misc</artifactId>
+        <version>${ratis.thirdparty.version}</version>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>
@@ -653,7 +661,7 @@
         <plugin>
           <groupId>org.cyclonedx</groupId>
           <artifactId>cyclonedx-maven-plugin</artifactId>
-          <version>2.9.1</version>
+          <version>2.9.3</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -663,7 +671,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -671,7 +679,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>jdk</id>
@@ -684,6 +692,10 @@
                   <version>[25,)</version>
                   <message>Ninebark is built with JDK 25. Run ./ninebark test or ./ninebark build, which find one, or set JAVA_HOME.</message>
                 </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>[3.10,)</version>
+                  <message>Ninebark is built with Maven 3.10. Run ./ninebark test or ./ninebark build, which fetch it.</message>
+                </requireMavenVersion>
               </rules>
             </configuration>
           </execution>

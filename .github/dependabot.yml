@@ -9,6 +9,7 @@ updates:
     ignore:
       # pom.xml says why these stay.
       - {dependency-name: "net.jqwik:jqwik"}
+      - {dependency-name: "org.junit:junit-bom", versions: ["[6,)"]}
       - {dependency-name: "org.webjars.npm:preact", versions: ["[10.26.5,10.28.2)"]}
   - package-ecosystem: github-actions
     directory: /

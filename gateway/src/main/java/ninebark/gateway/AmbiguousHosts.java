@@ -128,7 +128,7 @@ final class AmbiguousHosts {
     if (buckets.isEmpty()) {
       withoutBucket.put(host.name(), true);
     }
-    return buckets;
+    return List.copyOf(buckets);
   }
 
   private static String name(Bucket bucket) {

@@ -183,7 +183,7 @@ public record PlacementGroup(
         }
       }
     }
-    return shardMoves;
+    return List.copyOf(shardMoves);
   }
 
   /** Returns this group after a move: the source disk holds none of its shards any more. */

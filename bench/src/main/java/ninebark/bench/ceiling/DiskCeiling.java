@@ -179,7 +179,7 @@ final class DiskCeiling {
                 Thread.ofPlatform(),
                 _ -> randomReads(channel, align)));
       }
-      return ceilings;
+      return List.copyOf(ceilings);
     } catch (UnsupportedOperationException | IOException noDirectReads) {
       return List.of();
     }

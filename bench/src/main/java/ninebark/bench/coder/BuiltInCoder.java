@@ -14,7 +14,7 @@ public enum BuiltInCoder {
   TABLE("table", "Ninebark, plain Java with tables"),
   DOUBLING("doubling", "Ninebark, Java's Vector API"),
   ISAL("isa-l", "Intel ISA-L, this system's libisal.so.2, with Ninebark's matrices"),
-  BACKBLAZE("backblaze", "Backblaze's JavaReedSolomon, from com.github.l42111996:kcp-fec:1.5"),
+  BACKBLAZE("backblaze", "Backblaze's JavaReedSolomon, from com.github.l42111996:kcp-fec:1.6"),
   HITCHHIKER("hitchhiker", "Hitchhiker-XOR+, a piggybacked code (Rashmi et al., SIGCOMM 2014)"),
   CLAY("clay", "Clay code with n-1 helpers (Vajha et al., FAST 2018)"),
   COPY("copy", "replication by memory copies");

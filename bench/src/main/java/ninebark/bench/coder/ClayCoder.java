@@ -301,6 +301,6 @@ final class ClayCoder implements Coder {
         }
       }
     }
-    return reads;
+    return List.copyOf(reads);
   }
 }

@@ -5,6 +5,7 @@ import java.io.InterruptedIOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -243,7 +244,7 @@ public final class TransitionWorker {
       for (var result : executor.invokeAll(tasks)) {
         results.add(result.get());
       }
-      return results;
+      return Collections.unmodifiableList(results);
     } catch (ExecutionException unexpected) {
       throw new IllegalStateException("transition: internal error", unexpected.getCause());
     } catch (InterruptedException interruption) {

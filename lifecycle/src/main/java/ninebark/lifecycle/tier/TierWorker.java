@@ -257,8 +257,8 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
       for (var tier : tiers.all()) {
         all.add(TierStatus.of(tiers, tier, setup.isRootKeySaved(tiers)));
       }
-      lastStatus = all;
-      return all;
+      lastStatus = List.copyOf(all);
+      return lastStatus;
     } catch (IOException offline) {
       return lastStatus;
     }

@@ -656,6 +656,6 @@ final class ChangeRows {
         }
       }
     }
-    return found;
+    return List.copyOf(found);
   }
 }

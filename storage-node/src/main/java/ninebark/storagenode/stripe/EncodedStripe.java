@@ -25,6 +25,7 @@ record EncodedStripe(StripeShape shape, MemorySegment memory, Runnable release) 
    * Encodes a copy of the data, after waiting for its {@link #permits}, which the caller must
    * release.
    */
+  @SuppressWarnings("MustBeClosedChecker") // The stripe owns the arena.
   static EncodedStripe ofCopy(StripeStore store, StripeShape shape, MemorySegment data)
       throws InterruptedException {
     store.encodingMemory.acquire(permits(store, shape));

@@ -125,7 +125,7 @@ final class Outliers {
       excluded.addAll(healthy);
     }
     excluded.forEach(each -> exclusionsOf(each).forEach(exclusion -> exclusion.start(now)));
-    return excluded;
+    return List.copyOf(excluded);
   }
 
   private Stream<Probation> exclusionsOf(PhysicalDrive drive) {

@@ -195,6 +195,7 @@ final class PackBuffers implements AutoCloseable {
       lock.unlock();
     }
     surplus.forEach(buffer -> buffer.arena.close());
+    @SuppressWarnings("MustBeClosedChecker") // The buffer owns the arena.
     var arena = Arena.ofShared();
     return Optional.of(new Buffer(arena, HugePages.allocate(arena, bytes)));
   }

@@ -364,6 +364,7 @@ final class PackStore implements Packs {
     }
 
     /** Returns the written pack; empty if no blob can be read. */
+    @SuppressWarnings("MustBeClosedChecker") // The write closes the arena when it ends.
     private Optional<DegradedStripe> fillAndStore(Filler filler, Scheme scheme, long bufferBytes)
         throws IOException, InterruptedException {
       var arena = Arena.ofShared();

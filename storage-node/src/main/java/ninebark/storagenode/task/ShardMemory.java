@@ -121,6 +121,7 @@ final class ShardMemory {
     return taken.stream().mapToLong(piece -> piece.slab.bytes()).sum();
   }
 
+  @SuppressWarnings("MustBeClosedChecker") // The slab owns the arena.
   private Slab slab(long bytes) {
     for (int i = 0; i < idle.size(); i++) {
       if (idle.get(i).bytes() >= bytes) {
@@ -184,6 +185,7 @@ final class ShardMemory {
     }
 
     @Override
+    @SuppressWarnings("MustBeClosedChecker") // The method close frees the arena.
     public MemorySegment allocate(long byteSize, long byteAlignment) {
       long at = Math.ceilDiv(used, byteAlignment) * byteAlignment;
       if (at + byteSize > slab.bytes()) {

@@ -90,7 +90,7 @@ public final class PolicyCommand implements Callable<Integer> {
     if (!isInStatement) {
       mistakes.addFirst(first.get());
     }
-    return mistakes;
+    return List.copyOf(mistakes);
   }
 
   private static Optional<String> mistake(PolicyKind kind, String text) {

@@ -502,10 +502,10 @@ final class BucketReplicator implements Consumer, RangeRepair.Sender {
       }
       return false;
     }
-    switch (found) {
+    return switch (found) {
       case Query.Lookup.Hit<Query.StoredObject>(var object) -> {
         var storageClass = storageClass(object.info());
-        return storageClass.isPresent()
+        yield storageClass.isPresent()
             && send(copied, object, storageClass.get())
             && succeed(object.info());
       }
@@ -513,14 +513,13 @@ final class BucketReplicator implements Consumer, RangeRepair.Sender {
           when copiesMarker(copied.key()) -> {
         sender.send(sender.marker(copied, lastModified));
         count.add(0);
-        return true;
+        yield true;
       }
       case Query.Lookup.DeleteMarker<Query.StoredObject> _,
           Query.Lookup.NoSuchKey<Query.StoredObject> _,
-          Query.Lookup.NoSuchVersion<Query.StoredObject> _ -> {
-        return false;
-      }
-    }
+          Query.Lookup.NoSuchVersion<Query.StoredObject> _ ->
+          false;
+    };
   }
 
   /**

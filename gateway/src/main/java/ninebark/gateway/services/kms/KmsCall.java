@@ -3,6 +3,7 @@ package ninebark.gateway.services.kms;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -105,7 +106,7 @@ record KmsCall(
     for (var tag : list("Tags")) {
       tags.put(tag.path("TagKey").asString(""), tag.path("TagValue").asString(""));
     }
-    return tags;
+    return Collections.unmodifiableMap(tags);
   }
 
   /** Returns the pairs that must be the same when a ciphertext is decrypted. */

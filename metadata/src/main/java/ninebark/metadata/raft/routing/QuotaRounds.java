@@ -86,23 +86,23 @@ final class QuotaRounds {
   /** Returns the quota as it is now; empty if its bucket does not exist any more. */
   private static Optional<Limited> limited(PartitionedIndex index, Quota.Holder holder)
       throws IOException {
-    switch (holder) {
+    return switch (holder) {
       case Quota.Holder.OfBucket(var id) -> {
         var partitions = new ArrayList<>(index.allPartitions().subList(0, 1));
         partitions.addAll(index.partitionsOf(id));
         var bucket = index.current(id);
-        return bucket.isEmpty()
+        yield bucket.isEmpty()
             ? Optional.empty()
             : Optional.of(
                 new Limited(holder, bucket.get().quota(), index.copyOf(id, bucket), partitions));
       }
       case Quota.Holder.OfAccount(var id) -> {
         var quota = index.query(new Query.MeasureAccount(id)).quota();
-        return Optional.of(
+        yield Optional.of(
             new Limited(
                 holder, quota, new Command.SetAccountQuota(id, quota), index.allPartitions()));
       }
-    }
+    };
   }
 
   private static Optional<Quota.Excess> deal(
