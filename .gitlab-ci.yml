@@ -1,8 +1,8 @@
 # For GitLab: the same tests as on a developer's machine. A scheduled pipeline, each night, runs the long ones.
 default:
-  image: ubuntu:24.04
+  image: python:3.15-trixie
   before_script:
-    - apt-get update -qq && apt-get install -y -qq git python3-venv npm maven
+    - apt-get update -qq && apt-get install -y -qq npm maven
 test:
   timeout: 1 hour
   rules: [{if: $CI_PIPELINE_SOURCE != "schedule"}]

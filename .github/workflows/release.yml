@@ -41,7 +41,7 @@ jobs:
           apt-get update
           mkdir -p /usr/share/man/man1
           apt-get install -y --no-install-recommends ca-certificates git maven binutils rpm \
-            mmdebstrap iproute2 procps systemd curl jq openssl bzip2 podman crun netavark catatonit iptables python3-boto3
+            mmdebstrap iproute2 procps systemd curl jq openssl bzip2 podman crun netavark catatonit iptables
           git config --global --add safe.directory '*'
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
@@ -49,11 +49,11 @@ jobs:
       - uses: actions/setup-java@v4
         with: {distribution: temurin, java-version: "25"}
       - run: ./ninebark package archive deb rpm image chart
-      # MinIO's client, which the set-ups in deploy/package/containers run beside the server.
+      # MinIO's client, which the set-ups in deploy/package/containers run beside the server, and Python for the tests.
       - uses: mamba-org/setup-micromamba@v2
-        with: {environment-name: mc, create-args: minio-client=2025.05.21.01.59.54, init-shell: none}
-      - run: PATH=$PATH:$MAMBA_ROOT_PREFIX/envs/mc/bin deploy/package/test archive deb images
-      - run: deploy/package/test upgrade
+        with: {environment-name: mc, create-args: minio-client=2025.05.21.01.59.54 python=3.15 boto3, init-shell: none}
+      - run: PATH=$MAMBA_ROOT_PREFIX/envs/mc/bin:$PATH deploy/package/test archive deb images
+      - run: PATH=$MAMBA_ROOT_PREFIX/envs/mc/bin:$PATH deploy/package/test upgrade
       - uses: actions/upload-artifact@v4
         with:
           name: build-${{ matrix.runner }}
@@ -76,14 +76,14 @@ jobs:
       - run: |
           sudo apt-get update
           sudo apt-get install -y podman crun netavark aardvark-dns catatonit containerd runc containernetworking-plugins \
-            xfsprogs python3-boto3
+            xfsprogs
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: engines
           init-shell: none
           create-args: >-
             kubernetes-server=1.34 kubernetes-node=1.34 kubernetes-client=1.34 kubernetes-helm=4 etcd coredns
-            docker-compose minio-server minio-client
+            docker-compose minio-server minio-client python=3.15 boto3
       - run: |
           for kind in compose chart; do sudo env "PATH=$MAMBA_ROOT_PREFIX/envs/engines/bin:$PATH" deploy/package/test $kind; done
 
@@ -95,6 +95,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
+      - uses: actions/setup-python@v6
       - run: ./ninebark site
       - uses: actions/upload-pages-artifact@v3
         with: {path: target/site, retention-days: 30}

@@ -7,7 +7,7 @@ permissions:
   contents: read
 jobs:
   soak:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 360
     strategy:
       fail-fast: false
@@ -15,4 +15,9 @@ jobs:
         tests: [--soak --shard 1/2, --soak --shard 2/2, EnduranceIT]
     steps:
       - uses: actions/checkout@v4
-      - run: sudo --preserve-env=CI .ci/run ${{ matrix.tests }}
+      - uses: actions/setup-python@v6
+      - uses: actions/setup-go@v6
+        with: {go-version-file: bench/examples/go/go.mod}
+      - uses: actions/setup-node@v6
+        with: {node-version: "26"}
+      - run: sudo --preserve-env=CI env "PATH=$PATH" .ci/run ${{ matrix.tests }}

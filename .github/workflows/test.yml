@@ -8,7 +8,7 @@ permissions:
   contents: read
 jobs:
   test:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 60
     strategy:
       fail-fast: false
@@ -16,8 +16,13 @@ jobs:
         shard: [1/3, 2/3, 3/3]
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v6
+      - uses: actions/setup-go@v6
+        with: {go-version-file: bench/examples/go/go.mod}
+      - uses: actions/setup-node@v6
+        with: {node-version: "26"}
       # Installs a JDK 25, Maven and the clients of the tests.
-      - run: sudo --preserve-env=CI .ci/run --shard ${{ matrix.shard }}
+      - run: sudo --preserve-env=CI env "PATH=$PATH" .ci/run --shard ${{ matrix.shard }}
   # The two commands of the README, as an ordinary user, with Apple's bash 3.2 and without JAVA_HOME.
   macos:
     # Other forges have no such runner, and the job would wait for ever.

@@ -73,7 +73,7 @@ static int relay(const char *name) {
   if (ioctl(device, TUNSETIFF, &request) || ioctl(device, TUNSETOFFLOAD, TUN_F_CSUM | TUN_F_TSO4)) return perror(name), 1;
   for (;;) {
     long wait = first == next ? 500000 : queue[first % PLACES].due - now();
-    if (wait > 0) ppoll(&(struct pollfd) {device, POLLIN}, 1, &(struct timespec) {wait / 1000000, wait % 1000000 * 1000}, NULL);
+    if (wait > 0) ppoll(&(struct pollfd) {device, POLLIN}, 1, &(struct timespec) {wait / 1000000, wait % 1000000 * 1000}, nullptr);
     for (int length; next - first < PLACES && (length = read(device, packet, sizeof packet)) > 0; next++) {
       queue[next % PLACES].due = now() + *micros, queue[next % PLACES].length = length;
       queue[next % PLACES].bytes = memcpy(malloc(length), packet, length);
@@ -87,10 +87,10 @@ static int relay(const char *name) {
 
 int main(int count, char **words) {
   if (count < 4) return fprintf(stderr, "usage: see the head of gray-devices.c\n"), 2;
-  if ((micros = mmap(NULL, 4, PROT_READ, MAP_SHARED, open(words[2], O_RDONLY), 0)) == MAP_FAILED) return perror(words[2]), 1;
+  if ((micros = mmap(nullptr, 4, PROT_READ, MAP_SHARED, open(words[2], O_RDONLY), 0)) == MAP_FAILED) return perror(words[2]), 1;
   if (!strcmp(words[1], "link")) return relay(words[3]);
   if ((image = open(words[3], O_RDWR)) < 0) return perror(words[3]), 1;
   struct fuse_operations operations = {.getattr = drive_status, .open = drive_open, .read = drive_read, .write = drive_write, .fsync = drive_flush};
-  char *options[] = {words[0], "-s", words[4], NULL};
-  return fuse_main(3, options, &operations, NULL);
+  char *options[] = {words[0], "-s", words[4], nullptr};
+  return fuse_main(3, options, &operations, nullptr);
 }

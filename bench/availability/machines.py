@@ -77,7 +77,7 @@ def is_inside():
 
 
 def build_devices():
-    sh(f"gcc -O2 -o gray-devices {pathlib.Path(__file__).with_name('gray-devices.c')} $(pkg-config --cflags --libs fuse3)")
+    sh(f"gcc -std=gnu23 -O2 -o gray-devices {pathlib.Path(__file__).with_name('gray-devices.c')} $(pkg-config --cflags --libs fuse3)")
 
 
 def control(name, micros):

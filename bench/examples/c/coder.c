@@ -9,10 +9,10 @@ struct coder {
   uint8_t product[256][256], inverse[256];
 };
 
-// Returns NULL for a scheme that is not supported. Each thread creates its own coder.
+// Returns nullptr for a scheme that is not supported. Each thread creates its own coder.
 void *coder_create(int k, int l, int m) {
-  struct coder *c = l == 0 && k + m <= 255 ? calloc(1, sizeof *c) : NULL;
-  if (!c) return NULL;
+  struct coder *c = l == 0 && k + m <= 255 ? calloc(1, sizeof *c) : nullptr;
+  if (!c) return nullptr;
   c->k = k;
   c->n = k + m;
   for (int a = 0; a < 256; a++)

@@ -17,8 +17,8 @@ static uint8_t coefficient(const struct coder *c, int l, int parity, int data) {
 }
 
 void *coder_create(int k, int l, int m) {
-  struct coder *c = l > 0 && k + l + m <= 255 ? calloc(1, sizeof *c) : NULL;
-  if (!c) return NULL;
+  struct coder *c = l > 0 && k + l + m <= 255 ? calloc(1, sizeof *c) : nullptr;
+  if (!c) return nullptr;
   c->k = k;
   c->n = k + l + m;
   for (int a = 0; a < 256; a++)

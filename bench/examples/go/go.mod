@@ -1,10 +1,10 @@
 module klauspost
 
-go 1.24
+go 1.27
 
-require github.com/klauspost/reedsolomon v1.14.2
+require github.com/klauspost/reedsolomon v1.15.0
 
 require (
-	github.com/klauspost/cpuid/v2 v2.3.0 // indirect
-	golang.org/x/sys v0.30.0 // indirect
+	github.com/klauspost/cpuid/v2 v2.4.2 // indirect
+	golang.org/x/sys v0.51.0 // indirect
 )

@@ -10,12 +10,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SECOND 1000000000LL
+constexpr long long SECOND = 1'000'000'000;
 
 static long long none;
 static volatile long long *suspended = &none;
 
-__attribute__((constructor)) static void map_file(void) {
+[[gnu::constructor]] static void map_file(void) {
   char path[4096];
   snprintf(path, sizeof path, "%s/%d", getenv("SUSPENDED_FOLDER"), getpid());
   int file = open(path, O_RDWR | O_CREAT, 0600);

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 struct coder { int k, n; const int *groups; };
-void *coder_create(int k, int l, int m) { return NULL; }
+void *coder_create(int k, int l, int m) { return nullptr; }
 void *coder_create_lrc(int k, int l, int m, const int *groups) {
-  struct coder *c = m == 0 ? malloc(sizeof *c) : NULL;
+  struct coder *c = m == 0 ? malloc(sizeof *c) : nullptr;
   if (c) *c = (struct coder) {k, k + l, groups};
   return c;
 }

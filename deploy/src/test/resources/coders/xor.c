@@ -2,7 +2,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-void *coder_create(int k, int l, int m) { return l == 0 && m == 1 ? (void *) (size_t) k : NULL; }
+void *coder_create(int k, int l, int m) { return l == 0 && m == 1 ? (void *) (size_t) k : nullptr; }
 static void sum(size_t k, uint8_t **shards, size_t length, size_t into) {
   memset(shards[into], 0, length);
   for (size_t i = 0; i <= k; i++)

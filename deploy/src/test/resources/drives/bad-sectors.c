@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #define MARK "this page is bad"
-#define MARK_BYTES 16
-#define PAGE_BYTES 4096
+constexpr int MARK_BYTES = 16;
+constexpr int PAGE_BYTES = 4096;
 
 ssize_t pread64(int file, void *into, size_t length, off64_t offset) {
   static ssize_t (*real)(int, void *, size_t, off64_t);

@@ -16,7 +16,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
 CREDENTIALS = Credentials("AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY")
-NOW = datetime.datetime(2026, 3, 1, 12, 0, 0, tzinfo=datetime.timezone.utc)
+NOW = datetime.datetime(2026, 3, 1, 12, 0, 0, tzinfo=datetime.UTC)
 HOSTS = ["s3.example.com", "127.0.0.1:9000", "[::1]:9000", "bucket.s3.example.com", "localhost"]
 KEYS = [
     "k", "a b", "a+b", "a%b", "a%20b", "a%2Fb", "a//b", "/a", "a/", "a/./b", "a/../b", "..", ".",

@@ -1,6 +1,6 @@
 module objstore
 
-go 1.25
+go 1.27
 
 require github.com/thanos-io/objstore v0.0.0-20260817070452-e42d91c337ee
 

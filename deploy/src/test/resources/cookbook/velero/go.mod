@@ -1,6 +1,6 @@
 module velero
 
-go 1.25.7
+go 1.27
 
 tool github.com/vmware-tanzu/velero-plugin-for-aws/velero-plugin-for-aws
 

@@ -2,7 +2,7 @@
 import io
 import re
 import sys
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from minio import Minio, S3Error
 from minio.commonconfig import GOVERNANCE, REPLACE, ComposeSource, CopySource, SnowballObject, Tags
@@ -44,7 +44,7 @@ OPTIONS = {
     "no option": {},
     "metadata and tags": {"tags": tags, "metadata": {"team": "red", "Cache-Control": "no-cache", "Content-Type": "text/plain"}},
     "ACL and class": {"metadata": {"x-amz-acl": "public-read", "x-amz-storage-class": "REDUCED_REDUNDANCY"}},
-    "lock": {"retention": Retention(GOVERNANCE, datetime(2101, 1, 1, tzinfo=timezone.utc)), "legal_hold": True},
+    "lock": {"retention": Retention(GOVERNANCE, datetime(2101, 1, 1, tzinfo=UTC)), "legal_hold": True},
     "SSE-S3": {"sse": SseS3()},
     "SSE-KMS": {"sse": SseKMS("named-key", {})},
     "SSE-KMS, context": {"sse": SseKMS("named-key", {"team": "red"})},

@@ -70,7 +70,7 @@ final class ModelledDrives implements AutoCloseable {
     run(
         "sh",
         "-c",
-        "gcc -O2 -o \"$0\" \"$1\" $(pkg-config --cflags --libs fuse3)",
+        "gcc -std=gnu23 -O2 -o \"$0\" \"$1\" $(pkg-config --cflags --libs fuse3)",
         program,
         source);
     for (int number = 1; number <= count; number++) {

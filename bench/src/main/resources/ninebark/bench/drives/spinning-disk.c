@@ -109,6 +109,6 @@ int main(int count, char **words) {
   if ((image = open(words[1], O_RDWR)) < 0) return perror(words[1]), 1;
   size = lseek(image, 0, SEEK_END);
   struct fuse_operations operations = {.getattr = disk_getattr, .open = disk_open, .read = disk_read, .write = disk_write, .fsync = disk_flush, .fallocate = disk_discard};
-  char *options[] = {words[0], "-s", words[2], NULL};
-  return fuse_main(3, options, &operations, NULL);
+  char *options[] = {words[0], "-s", words[2], nullptr};
+  return fuse_main(3, options, &operations, nullptr);
 }

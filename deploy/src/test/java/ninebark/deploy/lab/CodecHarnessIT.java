@@ -160,7 +160,7 @@ class CodecHarnessIT {
   @Tag("soak")
   void the_optional_functions_of_a_library_are_measured_in_several_forks() throws Exception {
     require("gcc");
-    shell("gcc -shared -fPIC -o libxor.so deploy/src/test/resources/coders/xor.c");
+    shell("gcc -std=gnu23 -shared -fPIC -o libxor.so deploy/src/test/resources/coders/xor.c");
     assertThat(
             shell(
                 "./ninebark bench codec --library libxor.so --coder none --scheme rs:3,1 --forks 2"
@@ -209,8 +209,8 @@ class CodecHarnessIT {
   void a_library_declares_its_lengths_and_gets_the_groups_of_any_layout() throws Exception {
     require("gcc");
     shell(
-        "gcc -O2 -shared -fPIC -o groups.so deploy/src/test/resources/coders/groups.c\n"
-            + "gcc -O2 -shared -fPIC -o usual.so deploy/src/test/resources/coders/xor.c");
+        "gcc -std=gnu23 -O2 -shared -fPIC -o groups.so deploy/src/test/resources/coders/groups.c\n"
+            + "gcc -std=gnu23 -O2 -shared -fPIC -o usual.so deploy/src/test/resources/coders/xor.c");
     var text =
         shell(
             "./ninebark bench codec --library groups.so --library usual.so --coder none --svg plots"
@@ -272,7 +272,7 @@ class CodecHarnessIT {
       throws Exception {
     require("gcc");
     Files.writeString(folder.resolve("uneven.c"), UNEVEN);
-    shell("gcc -shared -fPIC -o uneven.so uneven.c");
+    shell("gcc -std=gnu23 -shared -fPIC -o uneven.so uneven.c");
     assertThat(
             shell(
                 "./ninebark bench codec --library uneven.so --coder none --scheme rs:1,3 --erased 0,1"
@@ -345,7 +345,7 @@ class CodecHarnessIT {
   void a_coder_that_reads_beyond_its_buffers_gets_no_number() throws Exception {
     require("gcc");
     Files.writeString(folder.resolve("broken.c"), BROKEN);
-    shell("gcc -o program deploy/src/test/resources/coders/reads-too-far.c");
+    shell("gcc -std=gnu23 -o program deploy/src/test/resources/coders/reads-too-far.c");
     var libraries =
         broken("behind", "length % 32", "((volatile uint8_t *) shards[1])[length]")
             + broken("before", "length < 32", "((volatile uint8_t *) shards[1])[-1]")
@@ -365,7 +365,7 @@ class CodecHarnessIT {
   /** Compiles a broken coder, and returns the option that adds it. */
   private String broken(String name, String when, String fault) throws Exception {
     shell(
-        "gcc -shared -fPIC -o %1$s.so '-DMARK=\"%1$s.mark\"' '-DWHEN=%2$s' '-DFAULT=%3$s' broken.c"
+        "gcc -std=gnu23 -shared -fPIC -o %1$s.so '-DMARK=\"%1$s.mark\"' '-DWHEN=%2$s' '-DFAULT=%3$s' broken.c"
             .formatted(name, when, fault));
     return " --library " + name + ".so";
   }

@@ -63,6 +63,28 @@ class LauncherTest {
       echo y | SHELL=/bin/sh script --quiet --return --command "PATH=bin ./ninebark $1" /dev/null
       """;
 
+  /** Runs the tests twice. A script replaces a Maven of this version, and can unpack another. */
+  private static final String WITH_MAVEN =
+      """
+      mkdir bin .ci
+      cat >bin/mvn <<'END'
+      #!/bin/bash
+      case "$*" in
+        *--version) echo "Apache Maven $INSTALLED" ;;
+        *unpack*)
+          [[ $* =~ apache-maven:([0-9.]+).*-DoutputDirectory=([^ ]+) ]]
+          programs=${BASH_REMATCH[2]}/apache-maven-${BASH_REMATCH[1]}/bin
+          mkdir -p $programs && echo 'echo fetched' >$programs/mvn && chmod +x $programs/mvn ;;
+        *) echo installed ;;
+      esac
+      END
+      echo mvn >.ci/test
+      chmod +x bin/mvn .ci/test
+      export INSTALLED=$1 PATH=$PWD/bin:$PATH
+      ./ninebark test
+      ./ninebark test
+      """;
+
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
   @TempDir Path folder;
@@ -227,6 +249,26 @@ class LauncherTest {
     assertThat(new String(launcher.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
         .contains("maven'? [Y/n]", "Maven ran");
     assertThat(launcher.waitFor()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3.8.7, fetched", "3.9.11, fetched", "3.10.0, installed", "4.0.0, installed"})
+  void a_maven_before_3_10_fetches_a_newer_one_once(String installed, String used)
+      throws Exception {
+    Files.copy(Path.of("../ninebark"), folder.resolve("ninebark"));
+    var shell =
+        new ProcessBuilder("bash", "-ec", WITH_MAVEN, "-", installed)
+            .directory(folder.toFile())
+            .redirectErrorStream(true);
+    shell.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    var launcher = shell.start();
+
+    var output = new String(launcher.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(launcher.waitFor()).as(output).isZero();
+    assertThat(output.lines()).filteredOn(line -> line.equals(used)).hasSize(2);
+    assertThat(output.lines())
+        .filteredOn(line -> line.contains("fetching"))
+        .hasSize(used.equals("fetched") ? 1 : 0);
   }
 
   private void script(String name, String line) throws IOException {
