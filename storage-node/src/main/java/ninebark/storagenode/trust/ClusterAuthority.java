@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.UUID;
 import javax.security.auth.x500.X500Principal;
 import ninebark.storagenode.failure.Failures;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
@@ -26,8 +27,12 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.cert.CertIOException;
+import org.bouncycastle.cert.bc.BcX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
@@ -196,6 +201,16 @@ public final class ClusterAuthority {
             Duration.between(now, notAfter));
     builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
     builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
+    // Strict clients, such as Python since 3.13, require it. An authority of 0.4.0 has none.
+    var authorityKey = certificate.getExtensionValue(Extension.subjectKeyIdentifier.getId());
+    if (authorityKey != null) {
+      var id =
+          SubjectKeyIdentifier.getInstance(JcaX509ExtensionUtils.parseExtensionValue(authorityKey));
+      builder.addExtension(
+          Extension.authorityKeyIdentifier,
+          false,
+          new AuthorityKeyIdentifier(id.getKeyIdentifier()));
+    }
     return builder;
   }
 
@@ -213,15 +228,23 @@ public final class ClusterAuthority {
   }
 
   private static JcaX509v3CertificateBuilder builder(
-      X500Principal issuer, X500Principal subject, PublicKey key, Instant now, Duration validity) {
+      X500Principal issuer, X500Principal subject, PublicKey key, Instant now, Duration validity)
+      throws IOException {
     var serial = new BigInteger(127, new SecureRandom()).setBit(126);
-    return new JcaX509v3CertificateBuilder(
-        issuer,
-        serial,
-        Date.from(now.minus(BACKDATED)),
-        Date.from(now.plus(validity)),
-        subject,
-        key);
+    var builder =
+        new JcaX509v3CertificateBuilder(
+            issuer,
+            serial,
+            Date.from(now.minus(BACKDATED)),
+            Date.from(now.plus(validity)),
+            subject,
+            key);
+    var keyInfo = SubjectPublicKeyInfo.getInstance(key.getEncoded());
+    builder.addExtension(
+        Extension.subjectKeyIdentifier,
+        false,
+        new BcX509ExtensionUtils().createSubjectKeyIdentifier(keyInfo));
+    return builder;
   }
 
   private static X509Certificate sign(JcaX509v3CertificateBuilder builder, PrivateKey key)

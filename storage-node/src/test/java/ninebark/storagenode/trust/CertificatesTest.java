@@ -14,6 +14,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +56,19 @@ class CertificatesTest {
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(key)))
           .isEqualTo("rw-------");
     }
+  }
+
+  /** Python refuses any other chain since its release 3.13, as does OpenSSL's strict mode. */
+  @Test
+  void a_certificate_names_the_key_of_its_authority_as_rfc_5280_requires() throws Exception {
+    var issued = authority.issue(folder, "store", List.of("localhost"), Duration.ofDays(30), now);
+    var root = new JcaX509CertificateHolder(authority.certificate());
+    var leaf = new JcaX509CertificateHolder(Pem.certificates(issued.certificate()).getFirst());
+
+    assertThat(root.getExtension(Extension.subjectKeyIdentifier)).isNotNull();
+    assertThat(leaf.getExtension(Extension.authorityKeyIdentifier)).isNotNull();
+    assertThat(AuthorityKeyIdentifier.fromExtensions(leaf.getExtensions()).getKeyIdentifierOctets())
+        .isEqualTo(SubjectKeyIdentifier.fromExtensions(root.getExtensions()).getKeyIdentifier());
   }
 
   @Test
