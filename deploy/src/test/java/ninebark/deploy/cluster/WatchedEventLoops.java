@@ -27,6 +27,9 @@ final class WatchedEventLoops {
         // These read local files once, or append a line to the log.
         .allowBlockingCallsInside("java.lang.ClassLoader", "loadClass")
         .allowBlockingCallsInside("ch.qos.logback.classic.Logger", "callAppenders")
+        // For each context of TLS, Netty reads a few bytes of /dev/urandom, which never waits.
+        .allowBlockingCallsInside(
+            "io.netty.util.SecureObjectIdentityHash", "updateWithIdentityHash")
         .blockingMethodCallback(this::record)
         .install();
   }
