@@ -3,7 +3,6 @@ package ninebark.metadata.raft.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -11,20 +10,17 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.storagenode.fixture.Seeds;
-import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -44,28 +40,8 @@ class IndexInspectionTest {
     MEMORY.close();
   }
 
-  /** After an upgrade, RocksDB does not rewrite all tables, which these tests wait for. */
   private RaftIndex open() throws IOException {
-    return StandaloneIndex.openWithoutUpgrade(
-        folder, IndexLimits.DEFAULT, MEMORY, new SimpleMeterRegistry());
-  }
-
-  /**
-   * Opens the index again, and waits until its tables no longer change. RocksDB rewrites each table
-   * of the previous run once in the background, and damage to a table that it has just replaced
-   * would be no damage.
-   */
-  private RaftIndex reopenWithStableTables() throws Exception {
-    var previous = TestGroup.files(folder, "*.sst");
-    var index = open();
-    Waiting.await(
-        Duration.ofMinutes(2),
-        () -> {
-          // The end of a query is what starts that work.
-          var _ = index.query(new Query.ListAllBuckets(new BucketId(0), 1));
-          return previous.stream().noneMatch(Files::exists);
-        });
-    return index;
+    return StandaloneIndex.open(folder, IndexLimits.DEFAULT, MEMORY);
   }
 
   private static void flip(Path file, long bit) throws IOException {
@@ -93,12 +69,13 @@ class IndexInspectionTest {
     var random = new SplittableRandom(seed);
     try (var index = open()) {
       var bucket = RaftIndexTest.bucket(index, "bucket");
-      // After 200 entries the index may flush early, and RocksDB would not rewrite those tables.
+      // After 200 entries the index may flush early, and a compaction could replace a damaged
+      // table.
       for (int i = 0; i < 150; i++) {
         index.submit(RaftIndexTest.put(bucket, "k" + i, ("body " + i).repeat(400)));
       }
     }
-    try (var index = reopenWithStableTables()) {
+    try (var index = open()) {
       assertThat(index.inspect().damage()).isEmpty();
       assertThat(index.inspect().bytesRead()).isPositive();
       var looked = new ArrayList<String>();
@@ -129,7 +106,7 @@ class IndexInspectionTest {
       var bucket = RaftIndexTest.bucket(index, "bucket");
       index.submit(RaftIndexTest.put(bucket, "k", "body".repeat(1000)));
     }
-    try (var index = reopenWithStableTables()) {
+    try (var index = open()) {
       var bucket = index.query(new Query.FindBucket(new BucketName("bucket"))).orElseThrow().id();
       assertThat(index.hasFoundDamage()).isFalse();
       for (var file : TestGroup.files(folder, "*.blob")) {
@@ -151,7 +128,7 @@ class IndexInspectionTest {
       var bucket = RaftIndexTest.bucket(index, "bucket");
       index.submit(RaftIndexTest.put(bucket, "k", "body"));
     }
-    try (var index = reopenWithStableTables()) {
+    try (var index = open()) {
       var table = TestGroup.files(folder, "*.sst").getFirst();
       var aside = folder.resolve("aside");
       Files.move(table, aside);
