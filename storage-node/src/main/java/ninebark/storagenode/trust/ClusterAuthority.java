@@ -201,7 +201,8 @@ public final class ClusterAuthority {
             Duration.between(now, notAfter));
     builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
     builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
-    // Strict clients, such as Python since 3.13, require it. An authority of 0.4.0 has none.
+    // Strict clients, such as Python since 3.13, require the identifier of the authority's key.
+    // An authority that 0.4.0 has created lacks that identifier.
     var authorityKey = certificate.getExtensionValue(Extension.subjectKeyIdentifier.getId());
     if (authorityKey != null) {
       var id =
