@@ -259,13 +259,13 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
   Duration runOnce() throws IOException, InterruptedException {
     noteEvents();
     var now = clock.instant();
-    boolean isDue = isRequested || hasPassed(config.checkInterval(), progress.began());
     boolean isActive = !control.isSuspended() && hasPassed(config.startDelay(), started);
     exchangeResult(isActive);
     if (isActive && activeSince.isEmpty()) {
       shared.takeOver(now.minus(config.checkInterval())).ifPresent(this::continueFrom);
     }
     activeSince = isActive ? activeSince.or(() -> Optional.of(now)) : Optional.empty();
+    boolean isDue = isRequested || hasPassed(config.checkInterval(), progress.began());
     if (!control.isSuspended()) {
       boolean hasWork = isDue || !progress.isDone() || isResultUnsaved;
       loop.dueIn(
@@ -296,19 +296,26 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
 
   /**
    * Saves the result of this process's last pass, or takes that of another leader. Otherwise a
-   * former leader would report a loss for ever, and the other gateways would never report it.
+   * former leader would report a loss for ever, and the other gateways would never report it. A new
+   * leader asks once more, because its predecessor may have ended a pass since the last query.
    */
   private void exchangeResult(boolean isActive) throws IOException {
     if (isResultUnsaved) {
       isResultUnsaved = !shared.saveResult(finished.orElseThrow());
+    } else if (isActive && activeSince.isEmpty()) {
+      takeNewResult();
     } else if (!isActive && nextResultQuery.left().isZero()) {
       nextResultQuery = Deadline.after(RESULT_INTERVAL);
-      var newer = shared.newResult();
-      if (newer.isPresent()) {
-        finished = newer;
-        lost = List.of();
-        replaceProgress(newer.get());
-      }
+      takeNewResult();
+    }
+  }
+
+  private void takeNewResult() throws IOException {
+    var newer = shared.newResult();
+    if (newer.isPresent()) {
+      finished = newer;
+      lost = List.of();
+      replaceProgress(newer.get());
     }
   }
 

@@ -512,6 +512,25 @@ class ConsistencyCheckerTest {
   }
 
   @Test
+  void a_new_leader_reports_a_loss_that_was_found_just_before_its_election() throws Exception {
+    stored("key");
+    var former = store.checker;
+    store.leads = false;
+    store.openElsewhere();
+    var next = store.checker;
+    next.runOnce();
+
+    store.leads = true;
+    store.cluster.disks.values().forEach(MemoryDisk::wipe);
+    store.later(Duration.ofMillis(1));
+    former.finishPass();
+    assertThat(former.status().lostCount()).isOne();
+
+    next.runOnce();
+    assertThat(next.status().lostCount()).isOne();
+  }
+
+  @Test
   void a_former_leader_whose_last_pass_has_a_future_date_reports_a_later_loss() throws Exception {
     stored("key");
     store.setClockError(Duration.ofDays(1_000));
