@@ -12,13 +12,16 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each round is followed by its pause. If the process is {@linkplain Activity idle}, the loop
  * then waits for a change, for a due time, or for the hourly check. A failed round is retried in
- * any case.
+ * any case, after a minute at the latest, and less often while the failures go on.
  *
  * <p>Threads: all rounds run on one virtual thread, which {@link #close} interrupts.
  */
 public final class BackgroundLoop implements Worker, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundLoop.class);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+
+  /** A failure is reported until a round succeeds, so an hourly task must not wait for an hour. */
+  private static final Duration FIRST_RETRY_DELAY = Duration.ofMinutes(1);
 
   private final WorkerRounds rounds;
   private final Duration failureDelay;
@@ -45,7 +48,7 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
 
   /**
    * @param name the task's name, for operators and the thread
-   * @param failureDelay the pause after a failed round
+   * @param failureDelay the longest pause after a failed round
    */
   public BackgroundLoop(String name, Cost cost, Duration failureDelay, Round round) {
     rounds = new WorkerRounds(name, cost, () -> closing);
@@ -104,17 +107,29 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
   private void loop() throws InterruptedException {
     // An interrupt may have ended the previous round.
     wake();
+    var retryDelay = Duration.ZERO;
     while (!closing) {
       watch.await(activity);
       boolean hasSucceeded = rounds.attempt(() -> delay = round.run());
+      retryDelay = hasSucceeded ? Duration.ZERO : nextRetryDelay(retryDelay, failureDelay);
       if (!hasSucceeded || delay.isZero()) {
         wake();
       }
       // The round may have consumed the interrupt of a close.
       if (!closing) {
-        Thread.sleep(hasSucceeded ? delay : failureDelay);
+        Thread.sleep(hasSucceeded ? delay : retryDelay);
       }
     }
+  }
+
+  /**
+   * Returns the pause after a failed round, which doubles up to a limit.
+   *
+   * @param previous the pause after the previous round if that has failed too, and otherwise zero
+   */
+  static Duration nextRetryDelay(Duration previous, Duration limit) {
+    var wanted = previous.isZero() ? FIRST_RETRY_DELAY : previous.multipliedBy(2);
+    return wanted.compareTo(limit) < 0 ? wanted : limit;
   }
 
   @Override

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -37,6 +38,23 @@ class BackgroundLoopTest {
       assertThat(loop.status().failedCount()).isEqualTo(2);
     }
     assertThat(rounds).hasValue(3);
+  }
+
+  @Test
+  void an_hourly_task_is_retried_after_a_minute_and_then_less_and_less_often() {
+    assertThat(retryDelays(Duration.ofHours(1)).map(Duration::toMinutes))
+        .containsExactly(1L, 2L, 4L, 8L, 16L, 32L, 60L, 60L);
+  }
+
+  @Test
+  void a_frequent_task_is_always_retried_after_its_own_delay() {
+    assertThat(retryDelays(Duration.ofSeconds(5))).containsOnly(Duration.ofSeconds(5));
+  }
+
+  private static Stream<Duration> retryDelays(Duration limit) {
+    return Stream.iterate(Duration.ZERO, previous -> BackgroundLoop.nextRetryDelay(previous, limit))
+        .skip(1)
+        .limit(8);
   }
 
   @Test
