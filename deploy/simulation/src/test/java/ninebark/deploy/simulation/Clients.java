@@ -65,6 +65,9 @@ final class Clients {
   private static final Pattern LISTED =
       Pattern.compile("<Key>([^<]*)</Key>.*?<ETag>(?:&quot;|\")([^<&\"]*)(?:&quot;|\")</ETag>");
 
+  private static final Pattern NONCURRENT =
+      Pattern.compile("<Key>([^<]*)</Key><VersionId>([^<]*)</VersionId><IsLatest>false<");
+
   private static final Pattern SIZE = Pattern.compile("<Size>(\\d+)</Size>");
 
   /** Errors of requests that met a fault. */
@@ -493,12 +496,25 @@ final class Clients {
     running--;
   }
 
-  /** Deletes some of those objects, as the owner of a full store would. */
+  /**
+   * Deletes some of those objects, as the owner of a full store would. Replication enables
+   * versioning, so their noncurrent versions are deleted too.
+   */
   void deleteBulk() throws IOException {
     var session = new Session();
     for (var key : histories.keySet()) {
       if (key.startsWith(BULK_PREFIX) && scheduler.random().nextBoolean()) {
         delete(session, key);
+      }
+    }
+    var query = "prefix=" + BULK_PREFIX + "&versions=";
+    var listing = session.send("GET", "/" + BUCKET, query, Headers.EMPTY, new byte[0]);
+    for (var version : NONCURRENT.matcher(listing.text()).results().toList()) {
+      var path = "/" + BUCKET + "/" + version.group(1);
+      var id = "versionId=" + version.group(2);
+      var deleted = session.send("DELETE", path, id, Headers.EMPTY, new byte[0]);
+      if (deleted.status() != 204) {
+        throw unexpected("DELETE " + path + " " + id, deleted);
       }
     }
   }

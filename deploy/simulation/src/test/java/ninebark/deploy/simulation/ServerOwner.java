@@ -15,6 +15,10 @@ import ninebark.deploy.process.StoreParts;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.status.Finding;
 import ninebark.gateway.http.message.Headers;
+import ninebark.metadata.BucketName;
+import ninebark.metadata.Command;
+import ninebark.metadata.Query;
+import ninebark.metadata.Quota;
 import ninebark.storagenode.file.Folders;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +56,7 @@ final class ServerOwner {
   private final Scheduler scheduler;
   private final SimulatedServer server;
   private final Clients clients;
+  private boolean isQuotaLifted;
 
   ServerOwner(Scheduler scheduler, SimulatedServer server, Clients clients) {
     this.scheduler = scheduler;
@@ -114,7 +119,18 @@ final class ServerOwner {
     new StoreParts(server.store()).rootKey().backUp(rootKey);
   }
 
-  /** Follows the advice of {@code status} until it has no warning and no repair is left. */
+  /** Sets the quota of the {@link LimitedBucket}. */
+  void setQuota(Quota quota) throws IOException {
+    var index = new StoreParts(server.store()).index();
+    var limited = index.query(new Query.FindBucket(new BucketName(LimitedBucket.NAME)));
+    var _ = index.submit(new Command.SetQuota(limited.orElseThrow().id(), quota));
+    isQuotaLifted = quota.equals(Quota.NONE);
+  }
+
+  /**
+   * Follows the advice of {@code status} until it has no warning and no repair is left. The clients
+   * must be idle.
+   */
   Status awaitOk() throws InterruptedException {
     var seen = new ArrayList<Status>();
     await(
@@ -134,6 +150,9 @@ final class ServerOwner {
               ? Optional.empty()
               : Optional.of(status.toString());
         });
+    if (isQuotaLifted) {
+      insist("the quota cannot be set again", () -> setQuota(LimitedBucket.QUOTA));
+    }
     return seen.getLast();
   }
 
@@ -146,6 +165,10 @@ final class ServerOwner {
       note("restart, because %s", finding.what());
       server.stop();
       server.start();
+    } else if (finding.what().contains("QuotaExceeded") && !isQuotaLifted) {
+      // Delete markers may exceed a quota. If they overtake an upload, the second site refuses it.
+      note("the quota is lifted, because %s", finding.what());
+      setQuota(Quota.NONE);
     } else if (finding.remedy().contains("delete objects")) {
       clients.deleteBulk();
     }

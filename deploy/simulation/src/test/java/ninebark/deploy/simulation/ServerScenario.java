@@ -12,10 +12,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
-import ninebark.deploy.process.StoreParts;
-import ninebark.metadata.BucketName;
-import ninebark.metadata.Command;
-import ninebark.metadata.Query;
 import ninebark.storagenode.failure.ConfigException;
 
 /**
@@ -129,9 +125,7 @@ final class ServerScenario {
     server.start();
     owner.insist("the new server does not start", owner::saveRootKey);
     clients.createBuckets();
-    var index = new StoreParts(server.store()).index();
-    var limited = index.query(new Query.FindBucket(new BucketName(LimitedBucket.NAME)));
-    var _ = index.submit(new Command.SetQuota(limited.orElseThrow().id(), LimitedBucket.QUOTA));
+    owner.setQuota(LimitedBucket.QUOTA);
     if (copies.isPresent()) {
       copies.get().start();
     }
