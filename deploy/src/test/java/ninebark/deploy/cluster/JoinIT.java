@@ -138,7 +138,7 @@ class JoinIT {
             .with("--config", config.toString(), "--listen", ":9000", "--admin", ":9001")
             .with(arguments);
     var data = dataFolders.computeIfAbsent(name, folder::resolve);
-    var machine = StoreProcess.launchUntrained(data, options);
+    var machine = StoreProcess.launch(data, options);
     running.put(name, machine);
     Waiting.await(
         TIMEOUT,

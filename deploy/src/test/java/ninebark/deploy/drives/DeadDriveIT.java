@@ -62,7 +62,7 @@ class DeadDriveIT {
             freeAddress(),
             "--admin",
             freeAddress());
-    store = StoreProcess.launchUntrained(folder.resolve("data"), options);
+    store = StoreProcess.launch(folder.resolve("data"), options);
     try (var s3 = store.patientClient()) {
       s3.createBucket(r -> r.bucket("drives"));
       for (int at = 0; at < OBJECT_COUNT; at++) {
@@ -161,7 +161,7 @@ class DeadDriveIT {
             "--listen",
             freeAddress());
     mountNew(drive);
-    var server = StoreProcess.launchUntrained(home.resolve("data"), options);
+    var server = StoreProcess.launch(home.resolve("data"), options);
     try (var s3 = server.clientWithoutRetries()) {
       s3.createBucket(r -> r.bucket("drives"));
       s3.putObject(r -> r.bucket("drives").key("k"), RequestBody.fromBytes(body(0)));

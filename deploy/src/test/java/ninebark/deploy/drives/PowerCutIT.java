@@ -308,7 +308,7 @@ class PowerCutIT {
       var options =
           StoreProcess.Options.PLAIN.with(
               "--config", config.toString(), "--data", folder.resolve("drive/data").toString());
-      process = StoreProcess.launchUntrained(folder.resolve("data"), options);
+      process = StoreProcess.launch(folder.resolve("data"), options);
       s3 = process.clientWithoutRetries();
       if (cutCount == 0) {
         s3.createBucket(r -> r.bucket("cuts"));

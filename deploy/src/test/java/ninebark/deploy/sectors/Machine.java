@@ -28,7 +28,7 @@ final class Machine implements AutoCloseable {
 
   private final Path folder;
   private final String settings;
-  private final List<String> jvmFlags = new ArrayList<>(StoreProcess.Options.PLAIN.jvmFlags());
+  private Optional<String> patchFlag = Optional.empty();
   private Optional<StoreProcess> process = Optional.empty();
   private String earlierLogs = "";
 
@@ -48,7 +48,7 @@ final class Machine implements AutoCloseable {
 
   /** Lets the classes in a folder take the place of those in the server's jar. */
   void patch(Path classes) throws IOException {
-    jvmFlags.add("-javaagent:" + PatchAgent.jar(folder) + "=" + classes);
+    patchFlag = Optional.of("-javaagent:" + PatchAgent.jar(folder) + "=" + classes);
   }
 
   Path data() {
@@ -60,11 +60,16 @@ final class Machine implements AutoCloseable {
     var config =
         Files.writeString(folder.resolve("ninebark.yaml"), "disks: " + disks + "\n" + settings);
     var options =
-        new StoreProcess.Options(List.of(), jvmFlags, List.of())
+        StoreProcess.Options.PLAIN
             .with("--config", config.toString(), "--data", data().toString())
             .with("--listen", address(0), "--admin", address(1))
             .with(arguments);
-    process = Optional.of(StoreProcess.launchUntrained(folder.resolve("process"), options));
+    var home = folder.resolve("process");
+    process =
+        Optional.of(
+            patchFlag.isPresent()
+                ? StoreProcess.launchWithAgent(home, options, patchFlag.get())
+                : StoreProcess.launch(home, options));
   }
 
   void start(String... arguments) throws Exception {
