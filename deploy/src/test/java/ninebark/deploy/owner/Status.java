@@ -101,10 +101,9 @@ public record Status(JsonNode json) {
     return isMovingData() || !json.requiredAt("/work/repairsByRemainingRedundancy").isEmpty();
   }
 
-  /** Returns true if all is well, and a disk in this folder counts as working. */
-  public boolean usesWithoutWarning(Path folder) {
-    return warnings().isEmpty()
-        && disks().stream().anyMatch(disk -> !disk.isOffline && disk.folder.startsWith(folder));
+  /** Returns true if a disk in this folder counts as working. */
+  public boolean uses(Path folder) {
+    return disks().stream().anyMatch(disk -> !disk.isOffline && disk.folder.startsWith(folder));
   }
 
   long usableBytes() {

@@ -250,8 +250,9 @@ final class ServerOwner {
     try {
       var status = server.status();
       for (var drive : server.machine.dataDrives) {
-        if (!drive.isMounted() && status.usesWithoutWarning(drive.mountPoint)) {
-          throw new Violation("status is OK although %s is missing: %s".formatted(drive, status));
+        if (!drive.isMounted() && status.uses(drive.mountPoint)) {
+          throw new Violation(
+              "status counts the missing %s as online: %s".formatted(drive, status));
         }
       }
     } catch (IOException unavailable) {
