@@ -1,13 +1,17 @@
 package ninebark.deploy.broker;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import ninebark.deploy.admin.cluster.FreePorts;
 import ninebark.deploy.fixture.ClientTools;
+import ninebark.storagenode.fixture.Waiting;
 
 /** A process that receives notifications, and keeps them if it is killed. Threads: one. */
 public abstract class Broker {
@@ -81,14 +85,32 @@ public abstract class Broker {
                 .start());
   }
 
-  /** Returns true when the broker accepts messages. */
-  public boolean isReady() {
-    try {
-      prepare();
-      return true;
-    } catch (Exception _) {
-      return false;
+  /** Waits until the broker accepts messages. Fails with its log if it ends or takes too long. */
+  public void awaitReady(Duration timeout) throws IOException {
+    var refusal = new AtomicReference<Exception>();
+    boolean isReady =
+        Waiting.holdsWithin(
+            timeout,
+            () -> {
+              try {
+                prepare();
+                return true;
+              } catch (Exception notYet) {
+                refusal.set(notYet);
+                if (!process.orElseThrow().isAlive()) {
+                  throw failure("has ended during its start", notYet);
+                }
+                return false;
+              }
+            });
+    if (!isReady) {
+      throw failure("is not ready after " + timeout, refusal.get());
     }
+  }
+
+  private AssertionError failure(String what, Exception cause) throws IOException {
+    var log = Files.readString(folder.resolve("log"), StandardCharsets.ISO_8859_1);
+    return new AssertionError("%s %s. Its log:%n%s".formatted(name(), what, log), cause);
   }
 
   /** Ends the broker without notice. */

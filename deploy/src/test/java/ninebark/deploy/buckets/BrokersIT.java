@@ -112,7 +112,7 @@ class BrokersIT {
       broker.start();
     }
     for (var broker : brokers) {
-      Await.await(TIMEOUT, broker::isReady);
+      broker.awaitReady(TIMEOUT);
     }
   }
 

@@ -114,7 +114,7 @@ class ClusterIT {
     var gateway = cluster.folder("gateway-1").resolve("data").toString();
     var rules = new ArrayList<QueueConfiguration>();
     for (var broker : brokers) {
-      Await.await(TIMEOUT, broker::isReady);
+      broker.awaitReady(TIMEOUT);
       var declared = new YAMLMapper().readTree(broker.destinations().get(broker.name()));
       var secret = folder.resolve("secret");
       var command = new ArrayList<>(List.of("bucket", "events", "add", broker.name()));
@@ -180,7 +180,7 @@ class ClusterIT {
       int before = received.getLast().read();
       Await.await(TIMEOUT, () -> received.getLast().read() > before);
       brokers.getFirst().start();
-      Await.await(TIMEOUT, brokers.getFirst()::isReady);
+      brokers.getFirst().awaitReady(TIMEOUT);
     }
   }
 
