@@ -24,7 +24,6 @@ import ninebark.storagenode.file.PinnedFolder;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.shard.RocksManifest;
 import ninebark.storagenode.shard.RocksMemory;
-import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -276,8 +275,7 @@ public final class RocksRowStore implements AutoCloseable {
   private static ColumnFamilyOptions columnFamily(
       Family family, RocksMemory memory, long memtableBytes, BloomFilter filter) {
     var table =
-        new BlockBasedTableConfig()
-            .setFormatVersion(6)
+        RocksMemory.compatibleTable()
             .setBlockSize(16 << 10)
             .setBlockCache(memory.cache())
             .setFilterPolicy(filter)

@@ -23,6 +23,7 @@ import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.fixture.DamagedTables;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.state.Draft;
+import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.Reserve;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.RocksMemory;
@@ -40,6 +41,20 @@ class RocksRowStoreTest {
   private static final byte[] KEY_BEFORE_ALL = {};
 
   @TempDir Path folder;
+
+  @Test
+  void the_tables_have_no_mark_that_the_previous_release_takes_for_damage() throws IOException {
+    try (var memory = new RocksMemory(8 << 20, 8 << 20)) {
+      RocksRowStore.open(folder, memory).close();
+    }
+    assertThat(Folders.list(folder, "OPTIONS-*"))
+        .isNotEmpty()
+        .allSatisfy(file ->
+            assertThat(file)
+                .content()
+                .contains("format_version=6", "uniform_cv_threshold=-1")
+                .doesNotContainPattern("uniform_cv_threshold=\\d"));
+  }
 
   @ParameterizedTest
   @ValueSource(strings = {"flush", "copy", "shrink"})

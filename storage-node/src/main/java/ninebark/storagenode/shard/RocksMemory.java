@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import ninebark.storagenode.file.Folders;
+import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.Cache;
 import org.rocksdb.LRUCache;
 import org.rocksdb.NativeLibraryLoader;
@@ -73,6 +74,14 @@ public final class RocksMemory implements AutoCloseable {
 
   public WriteBufferManager writeBuffers() {
     return writeBuffers;
+  }
+
+  /**
+   * Returns the options of tables that release 0.4.0 can read too. By default, RocksDB 11 marks
+   * blocks whose keys are evenly spaced, and RocksDB 10 takes a marked block for damaged.
+   */
+  public static BlockBasedTableConfig compatibleTable() {
+    return new BlockBasedTableConfig().setFormatVersion(6).setUniformCvThreshold(-1);
   }
 
   @Override

@@ -18,7 +18,6 @@ import ninebark.storagenode.file.BadSectors;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.IoError;
 import ninebark.storagenode.file.PinnedFolder;
-import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.CompressionType;
 import org.rocksdb.Env;
@@ -133,8 +132,7 @@ final class RocksShardIndex implements ShardIndex {
             .setStatsPersistPeriodSec(0)
             .setEnv(Env.getDefault())
             .setTableFormatConfig(
-                new BlockBasedTableConfig()
-                    .setFormatVersion(6)
+                RocksMemory.compatibleTable()
                     .setBlockCache(memory.cache())
                     .setBlockSize(8 << 10)
                     .setCacheIndexAndFilterBlocks(true)

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.file.Folders;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,6 +39,17 @@ class RocksShardIndexTest {
       index.apply(new ShardIndex.Change(shards, Map.of(), Optional.empty()));
       index.flush();
     }
+  }
+
+  @Test
+  void the_tables_have_no_mark_that_the_previous_release_takes_for_damage() throws IOException {
+    assertThat(Folders.list(folder, "OPTIONS-*"))
+        .isNotEmpty()
+        .allSatisfy(file ->
+            assertThat(file)
+                .content()
+                .contains("format_version=6", "uniform_cv_threshold=-1")
+                .doesNotContainPattern("uniform_cv_threshold=\\d"));
   }
 
   @Test
