@@ -44,6 +44,7 @@ class ReleasedRecordsTest {
           "deploy.alerts.AlertStorage$Receivers",
           "deploy.alerts.AlertStorage$Saved",
           "deploy.status.Links",
+          "deploy.status.MachineSpace",
           "deploy.status.ShareReport",
           "deploy.membership.Applicant",
           "deploy.membership.Greeting",
@@ -52,9 +53,12 @@ class ReleasedRecordsTest {
           "deploy.membership.MemberState",
           "deploy.membership.MemberRelay$Question",
           "deploy.membership.MemberRelay$Answer",
+          "deploy.membership.VoterSurvey$Answer",
+          "deploy.membership.WaitingDisks",
           "deploy.status.SharedSettings$Values",
           "gateway.access.identities.IamResource",
           "gateway.access.identities.IamResource$Kind",
+          "gateway.access.identities.Logouts",
           "gateway.access.identities.ReplicatedIdentities$Group",
           "gateway.access.identities.ReplicatedIdentities$Merged",
           "gateway.access.identities.RootKeyHistory",
@@ -66,7 +70,9 @@ class ReleasedRecordsTest {
           "gateway.remote.replication.Verification",
           "gateway.s3.targets.ReplicatedSettings$Merged",
           "gateway.s3.targets.ReplicatedSettings$Settings",
-          "gateway.services.sites.Arrival");
+          "gateway.services.sites.Arrival",
+          "lifecycle.garbage.GarbageUsers$Answer",
+          "lifecycle.garbage.GarbageUsers$Question");
 
   private final Set<Class<?>> visited = new HashSet<>();
   private final Set<String> lines = new TreeSet<>();
