@@ -6,7 +6,7 @@
 
   <groupId>ninebark</groupId>
   <artifactId>ninebark</artifactId>
-  <version>0.5.0-SNAPSHOT</version>
+  <version>0.5.0</version>
   <packaging>pom</packaging>
   <name>Ninebark</name>
   <description>A self-hosted, S3-compatible, erasure-coded distributed object store</description>
@@ -40,7 +40,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-08T18:19:46Z</project.build.outputTimestamp>
 
     <netty.version>4.2.22.Final</netty.version>
     <!-- 3.3.1 changes how the voters are stored: see metadata/DECISIONS.md. -->
