@@ -8,7 +8,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import ninebark.erasure.ShardSet;
@@ -16,6 +15,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.ClusterMapDelta;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.Interruptibly;
+import ninebark.storagenode.KnownClusterMap;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.placement.ClusterMapChange;
@@ -28,7 +28,7 @@ import ninebark.storagenode.placement.Relocation;
  *
  * <p>Threads: safe for any number. Invariant: the epoch never falls.
  */
-public final class CurrentClusterMap implements Supplier<ClusterMap> {
+public final class CurrentClusterMap implements KnownClusterMap {
 
   /** The most disks, and the most groups, in one command. They take less than half of its limit. */
   private static final int MAX_PART_ENTRIES = 500;
@@ -55,6 +55,7 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
     return index.activity();
   }
 
+  @Override
   public ClusterMap refresh() throws IOException {
     var known = newest;
     var changes = index.query(new Query.ListClusterMapChanges(known.epoch()));

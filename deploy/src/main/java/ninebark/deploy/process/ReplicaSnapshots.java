@@ -19,6 +19,7 @@ import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.KnownClusterMap;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.stripe.StripeClock;
@@ -67,7 +68,7 @@ final class ReplicaSnapshots {
             new StripeStore(
                 config.stripes(),
                 cipher,
-                () -> copies.connection().map,
+                copies.new ReplicaMap(),
                 id -> copies.connection().disks.disk(id),
                 copies.creationTimes,
                 ThreadLocalRandom::current,
@@ -111,7 +112,7 @@ final class ReplicaSnapshots {
     return connection.orElseThrow();
   }
 
-  private void refresh() throws IOException {
+  private synchronized void refresh() throws IOException {
     var map =
         replica
             .query(new Query.ReadClusterMap())
@@ -121,6 +122,22 @@ final class ReplicaSnapshots {
         ClusterPlan.classes(map, ClusterPlan.attainable(map, config)).kind(StorageClasses.STANDARD);
     connection = Optional.of(new Connection(map, backend.nodes.disks(map.disks()), kind));
     creationTimes.setGcWatermark(replica.query(new Query.ReadGcWatermark()));
+  }
+
+  /** The map that the replica had when the snapshot began, or when a stripe last asked for it. */
+  private final class ReplicaMap implements KnownClusterMap {
+    @Override
+    public ClusterMap get() {
+      return connection().map;
+    }
+
+    @Override
+    public ClusterMap refresh() throws IOException {
+      if (replica.query(new Query.ReadNewerClusterMap(get().epoch())).isPresent()) {
+        ReplicaSnapshots.this.refresh();
+      }
+      return get();
+    }
   }
 
   /** The replica of a partition, whose snapshots are stored on the current disks. */

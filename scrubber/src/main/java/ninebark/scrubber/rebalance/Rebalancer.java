@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.scrubber.state.StripeLoss;
@@ -43,11 +44,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Moves shards between disks as the cluster map says. It empties the source disks, completes moves
  * whose source is empty, and begins the next ones. Handoff disks are emptied in the same way. The
- * cluster map holds all of its state, so it continues after a crash.
+ * cluster map holds the moves, so it continues after a crash.
  *
  * <p>New shards are written to the target as soon as the map has the move. A write that began
  * earlier may still reach the source, so the source must stay empty for a while before the move
- * ends.
+ * ends. A writer that cannot reach the target may use a handoff disk at any time, so the source is
+ * emptied once more after the end. A writer whose shard arrives even later sees the new map, and
+ * writes its stripe again. What a crash keeps from that sweep is left to the consistency check.
  *
  * <p>Threads: a virtual thread of its own; the status is safe to read from any.
  */
@@ -81,6 +84,9 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
 
   /** The time since when the source of each move is empty. Used by the worker only. */
   private final Map<ShardMove, Long> empty = new HashMap<>();
+
+  /** The ended moves whose source was not found empty since their end. Used by the worker only. */
+  private final Set<ShardMove> unswept = new HashSet<>();
 
   /** The time since when this process leads each move. */
   private final Map<ShardMove, Instant> began = new ConcurrentHashMap<>();
@@ -177,6 +183,7 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
     map.refresh();
     if (!isBackgroundLeader.getAsBoolean()) {
       began.clear();
+      unswept.clear();
       return;
     }
     var shardMoves = map.get().shardMoves();
@@ -187,7 +194,7 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
         .keySet()
         .retainAll(shardMoves.stream().map(ShardMove::group).collect(Collectors.toSet()));
     Set<ShardMove> completed = new HashSet<>();
-    var results = move(shardMoves);
+    var results = move(shardMoves, this::isPlanned);
     loggedReasons.removeIf(
         reason -> !results.containsValue(new ShardMover.TurnResult.Blocked(reason)));
     results.forEach((move, found) -> {
@@ -196,10 +203,13 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
       }
     });
     if (!completed.isEmpty()) {
+      // A change that seems to fail may have taken effect.
+      unswept.addAll(completed);
       change(current -> ended(current, completed));
       // The same move may begin again, and then waits again.
       empty.keySet().removeAll(completed);
     }
+    sweep();
     if (isPaused.getAsBoolean()) {
       return;
     }
@@ -218,18 +228,36 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
     }
   }
 
+  /** Fetches the shards that reached the source of a move after it was last found empty. */
+  private void sweep() throws InterruptedException {
+    unswept.removeIf(move -> isPlanned(move) || !leadsToAssignedDisk(move));
+    move(unswept, this::leadsToAssignedDisk)
+        .forEach((move, found) -> {
+          if (found instanceof ShardMover.TurnResult.Empty) {
+            unswept.remove(move);
+          }
+        });
+  }
+
+  private boolean leadsToAssignedDisk(ShardMove move) {
+    return map.get()
+        .group(move.group())
+        .filter(now -> now.disks().get(move.shard()).equals(move.to()))
+        .isPresent();
+  }
+
   private boolean isPlanned(ShardMove move) {
     return map.get().group(move.group()).filter(now -> now.shardMoves().contains(move)).isPresent();
   }
 
-  private Map<ShardMove, ShardMover.TurnResult> move(Set<ShardMove> shardMoves)
-      throws InterruptedException {
+  private Map<ShardMove, ShardMover.TurnResult> move(
+      Set<ShardMove> shardMoves, Predicate<ShardMove> isWanted) throws InterruptedException {
     long before = mover.movedByteCount();
     long beganNanos = System.nanoTime();
     Map<ShardMove, ShardMover.TurnResult> found = new ConcurrentHashMap<>();
     List<Runnable> turns = new ArrayList<>();
     for (var move : shardMoves) {
-      turns.add(() -> found.put(move, mover.move(move, () -> isPlanned(move))));
+      turns.add(() -> found.put(move, mover.move(move, () -> isWanted.test(move))));
     }
     ParallelTasks.VIRTUAL.all(turns);
     if (Thread.interrupted()) {

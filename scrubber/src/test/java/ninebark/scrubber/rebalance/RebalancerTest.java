@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -16,10 +17,14 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.Command;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.ForwardingIndex;
+import ninebark.metadata.Index;
 import ninebark.metadata.Maintenance;
+import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
@@ -35,6 +40,8 @@ import ninebark.storagenode.placement.Relocation.Result;
 import ninebark.storagenode.task.TaskRunner;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
 @Tag("gate")
@@ -51,6 +58,9 @@ class RebalancerTest {
   private DiskFailover watch;
   private final List<Stripe> stripes = new ArrayList<>();
 
+  /** Runs while a command is on its way to the index. */
+  private Runnable beforeCommand = () -> {};
+
   private void open(Random random) throws Exception {
     open(5, random);
   }
@@ -59,7 +69,7 @@ class RebalancerTest {
     cluster = new MemoryCluster(SCHEME, 9, groupCount, random);
     var index = new MemoryIndex(Instant::now);
     index.submit(new Command.PublishClusterMap(cluster.map));
-    map = new CurrentClusterMap(index, cluster.map);
+    map = new CurrentClusterMap(delayed(index), cluster.map);
     watch =
         new DiskFailover(
             map,
@@ -73,6 +83,21 @@ class RebalancerTest {
             RepairConfig.DEFAULT,
             Duration.ZERO);
     restart();
+  }
+
+  private Index delayed(Index index) {
+    return new ForwardingIndex() {
+      @Override
+      public Index index() {
+        return index;
+      }
+
+      @Override
+      public <R extends Reply> R submit(Command<R> command) throws IOException {
+        beforeCommand.run();
+        return index.submit(command);
+      }
+    };
   }
 
   /** Replaces the rebalancer by a new one without state. */
@@ -191,6 +216,37 @@ class RebalancerTest {
     moveUntilIdle();
     cluster.map = map.get();
     assertThat(stripes).allMatch(cluster::isComplete);
+  }
+
+  /** The gateway behind a broken link sees disks offline that the rebalancer reaches. */
+  @ParameterizedTest
+  @EnumSource(names = {"UP", "OFFLINE"})
+  void shards_that_reach_a_handoff_disk_just_before_its_release_are_moved_back(DiskState atRelease)
+      throws Exception {
+    var random = new Random(5);
+    open(random);
+    var behindLink = Stream.of(disk(0), disk(1), disk(2)).map(cluster.disks::get).toList();
+    behindLink.forEach(disk -> disk.state = DiskState.OFFLINE);
+    watch.update();
+    behindLink.forEach(disk -> disk.state = DiskState.UP);
+    beforeCommand =
+        () -> {
+          beforeCommand = () -> {};
+          behindLink.forEach(disk -> disk.state = DiskState.OFFLINE);
+          IntStream.range(0, 20).forEach(i -> write(1000 + i, random));
+          behindLink.forEach(disk -> disk.state = atRelease);
+        };
+    rebalancer.pauseWhile(() -> true);
+
+    rebalancer.moveOnce();
+    assertThat(map.get().shardMoves()).isEmpty();
+    if (atRelease == DiskState.OFFLINE) {
+      behindLink.forEach(disk -> disk.state = DiskState.UP);
+      rebalancer.moveOnce();
+    }
+
+    assertThat(rebalancer.status().movedShards()).isPositive();
+    checkNothingLost();
   }
 
   @Test

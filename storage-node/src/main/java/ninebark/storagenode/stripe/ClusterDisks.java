@@ -1,22 +1,23 @@
 package ninebark.storagenode.stripe;
 
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.KnownClusterMap;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
@@ -40,7 +41,7 @@ final class ClusterDisks {
   /** Fewer samples would save too little. */
   private static final int MIN_SAMPLE_COUNT = 4;
 
-  private final Supplier<ClusterMap> map;
+  private final KnownClusterMap map;
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final DiskUsage usage;
   final DiskHealth health;
@@ -51,7 +52,7 @@ final class ClusterDisks {
 
   ClusterDisks(
       StripeConfig.Internal config,
-      Supplier<ClusterMap> map,
+      KnownClusterMap map,
       Function<DiskId, Optional<ShardDisk>> disks,
       Consumer<Boolean> onStall) {
     this.map = map;
@@ -104,6 +105,30 @@ final class ClusterDisks {
         .group(id)
         .orElseThrow(
             () -> new IOException(id + " is not in the cluster map of epoch " + current.epoch()));
+  }
+
+  /**
+   * Returns the written shards for which the cluster map no longer looks on their disks, by
+   * position. A stripe that has any must not be acknowledged.
+   *
+   * <p>A move takes new shards away from its old disk long before it ends, so the known map is
+   * recent enough for that. But a handoff disk is used until the moment at which it is released,
+   * for example by a gateway behind a broken link, so the index is asked about those.
+   *
+   * @param planned the group as it was when the disks were chosen
+   * @param written the disk of each durable shard, by position
+   * @throws IOException if the index does not respond
+   */
+  Map<Integer, DiskId> misplaced(PlacementGroup planned, Map<Integer, DiskId> written)
+      throws IOException {
+    boolean usesHandoffDisk =
+        written.entrySet().stream()
+            .anyMatch(shard -> !shard.getValue().equals(planned.disks().get(shard.getKey())));
+    // The index itself refuses the stripes of a group that was removed.
+    var now = (usesHandoffDisk ? map.refresh() : map.get()).group(planned.id()).orElse(planned);
+    var misplaced = new HashMap<>(written);
+    misplaced.entrySet().removeIf(shard -> now.disksOf(shard.getKey()).contains(shard.getValue()));
+    return misplaced;
   }
 
   /** Returns one of these groups, more often one on less used disks. */

@@ -235,9 +235,13 @@ final class DelegatedPack {
    */
   private void requireSameDisks(PackOrder order) throws IOException {
     var then = order.groups().getFirst();
+    var positions = IntStream.range(0, then.disks().size()).boxed().toList();
+    var written =
+        positions.stream().collect(Collectors.toMap(shard -> shard, order.holders()::get));
+    boolean isMisplaced = !store.disks.misplaced(then, written).isEmpty();
     var now = store.disks.group(then.id());
-    if (!IntStream.range(0, now.disks().size())
-        .allMatch(shard -> now.disksOf(shard).equals(then.disksOf(shard)))) {
+    if (isMisplaced
+        || !positions.stream().allMatch(shard -> now.disksOf(shard).equals(then.disksOf(shard)))) {
       throw new UnwritableException(now.id() + " got other disks while a pack was written");
     }
   }

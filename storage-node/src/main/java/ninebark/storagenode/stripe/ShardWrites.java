@@ -3,8 +3,10 @@ package ninebark.storagenode.stripe;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
@@ -58,10 +60,12 @@ final class ShardWrites {
    * The state of the shards at one moment.
    *
    * @param holders the disk of each shard that is not implied; empty if the shard is not durable
+   * @param written the disk of each durable shard, by position
    * @param missing the positions of the shards that are not durable
    */
   record Result(
       List<Optional<DiskId>> holders,
+      Map<Integer, DiskId> written,
       ShardSet missing,
       SequencedMap<DiskId, IOException> failures) {
     Optional<IOException> firstFailure() {
@@ -151,7 +155,7 @@ final class ShardWrites {
   }
 
   private Result result() {
-    var durable = new DiskId[shape.scheme().n()];
+    var written = new HashMap<Integer, DiskId>();
     var failures = new LinkedHashMap<DiskId, IOException>();
     for (var append : appends) {
       if (append.answer.isDone()) {
@@ -161,12 +165,13 @@ final class ShardWrites {
             .failure
             .ifPresentOrElse(
                 failure -> failures.put(append.disk(), failure),
-                () -> durable[append.position] = append.disk());
+                () -> written.put(append.position, append.disk()));
       }
     }
     return new Result(
-        shape.positions().mapToObj(position -> Optional.ofNullable(durable[position])).toList(),
-        ShardSet.of(shape.positions().filter(position -> durable[position] == null).toArray()),
+        shape.positions().mapToObj(position -> Optional.ofNullable(written.get(position))).toList(),
+        written,
+        ShardSet.of(shape.positions().filter(position -> !written.containsKey(position)).toArray()),
         failures);
   }
 

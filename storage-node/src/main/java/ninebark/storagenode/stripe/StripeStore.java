@@ -28,7 +28,6 @@ import ninebark.erasure.Codecs;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.checksum.Crc;
 import ninebark.storagenode.ClientId;
-import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Compression;
 import ninebark.storagenode.DamageListener;
 import ninebark.storagenode.DataCipher;
@@ -38,6 +37,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.KnownClusterMap;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.RemotePacks;
@@ -184,7 +184,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
   public StripeStore(
       StripeConfig config,
       DataCipher cipher,
-      Supplier<ClusterMap> map,
+      KnownClusterMap map,
       Function<DiskId, Optional<ShardDisk>> disks,
       InstantSource clock,
       Supplier<RandomGenerator> randomness,

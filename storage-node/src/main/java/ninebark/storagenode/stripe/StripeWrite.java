@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,6 +18,7 @@ import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DegradedStripe;
 import ninebark.storagenode.DiskFullException;
+import ninebark.storagenode.DiskId;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Packs;
@@ -372,7 +375,9 @@ final class StripeWrite {
         eraseLater(attempt.extent);
         throw full;
       }
-      if (!(mayRetry && hasBetterGroup) && store.disks.isSafe(attempt.group, result.holders())) {
+      if (!(mayRetry && hasBetterGroup)
+          && store.disks.isSafe(attempt.group, result.holders())
+          && isWhereReadersLook(attempt)) {
         var stored = acknowledge(attempt.group, attempt.extent, result.missing());
         return new Written(List.of(stored), extentsIn(attempt.extent), checksums.plain());
       }
@@ -382,6 +387,22 @@ final class StripeWrite {
     }
     throw firstFailure.orElseGet(
         () -> new UnwritableException("no placement group accepted the stripe"));
+  }
+
+  /** Erases the misplaced shards, because erasing the stripe would not find them either. */
+  private boolean isWhereReadersLook(Attempt attempt) throws IOException {
+    Map<Integer, DiskId> misplaced;
+    try {
+      misplaced = store.disks.misplaced(attempt.group, attempt.result.written());
+    } catch (IOException unconfirmed) {
+      eraseLater(attempt.extent);
+      throw unconfirmed;
+    }
+    misplaced.forEach((shard, disk) -> {
+      var key = new ShardKey(attempt.group.id(), attempt.extent.stripe(), shard);
+      runLater(() -> store.eraseShards(Map.of(disk, Set.of(key))));
+    });
+    return misplaced.isEmpty();
   }
 
   private IOException changedInMemory() {

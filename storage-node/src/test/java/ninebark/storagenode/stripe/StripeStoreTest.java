@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.erasure.checksum.Crc;
@@ -21,6 +22,8 @@ import ninebark.storagenode.DegradedStripe;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.Stripes;
@@ -191,16 +194,89 @@ class StripeStoreTest {
   }
 
   @Test
+  void a_stripe_is_written_again_if_another_process_has_released_its_handoff_disks()
+      throws IOException {
+    removeAz("az-1");
+    cluster.map = withHandoffDisks(cluster.map);
+    cluster.published = Optional.of(cluster.map.withCompleted(cluster.map.shardMoves()));
+    // Only the first attempt finds the AZ offline.
+    beforeAppends(cluster::putAllBack);
+
+    var extents = cluster.put(TestCluster.random(900_000, 7));
+
+    cluster.map = cluster.published.orElseThrow();
+    assertOnlyAssignedDisksHaveShards(extents.getFirst());
+  }
+
+  @Test
+  void a_stripe_is_written_again_if_a_whole_move_has_overtaken_it() throws IOException {
+    var moved = cluster.map.withGroups(cluster.map.groups().stream().map(this::afterMove).toList());
+    beforeAppends(() -> cluster.map = moved);
+
+    var extents = cluster.put(TestCluster.random(900_000, 8));
+
+    assertOnlyAssignedDisksHaveShards(extents.getFirst());
+  }
+
+  @Test
+  void without_the_index_only_stripes_on_handoff_disks_fail_and_they_leave_no_shards()
+      throws IOException {
+    var bytes = TestCluster.random(900_000, 9);
+    removeAz("az-1");
+    cluster.map = withHandoffDisks(cluster.map);
+    cluster.isIndexOffline = true;
+
+    assertThatThrownBy(() -> cluster.put(bytes)).hasMessageContaining("the index does not respond");
+    cluster.putAllBack();
+    var extents = cluster.put(bytes);
+
+    assertOnlyAssignedDisksHaveShards(extents.getFirst());
+  }
+
+  private ClusterMap withHandoffDisks(ClusterMap map) {
+    return HandoffDisks.assign(
+            map, disk -> !cluster.removed.contains(disk), cluster.removed::contains)
+        .orElseThrow();
+  }
+
+  private PlacementGroup afterMove(PlacementGroup group) {
+    var unused = cluster.locations.stream().filter(place -> !group.uses(place.disk())).findFirst();
+    return group.withMove(0, unused.orElseThrow().disk()).withoutMove();
+  }
+
+  private void beforeAppends(Runnable action) {
+    cluster.wrapper =
+        disk ->
+            new TroubleTest.Intercepted(disk) {
+              @Override
+              void beforeAppend() {
+                action.run();
+              }
+            };
+  }
+
+  /** Closes the store first, which waits until it has erased its failed attempts. */
+  private void assertOnlyAssignedDisksHaveShards(Extent extent) throws IOException {
+    cluster.restartStore(StripeStore.ClientServices.NONE);
+    var assigned = cluster.group(extent).disks();
+    for (var disk : cluster.disks.all()) {
+      var expected =
+          IntStream.range(0, assigned.size())
+              .filter(shard -> assigned.get(shard).equals(disk.id()))
+              .mapToObj(shard -> new ShardKey(extent.group(), extent.stripe(), shard));
+      assertThat(disk.list(Optional.empty(), 10))
+          .extracting(StoredShard::key)
+          .containsExactlyElementsOf(expected.toList());
+    }
+  }
+
+  @Test
   void stripes_written_to_handoff_disks_have_all_their_shards() throws IOException {
     var bytes = TestCluster.random(2_000_000, 6);
     for (int az = 1; az <= 4; az++) {
       var lost = "az-" + az;
       removeAz(lost);
-      var still = cluster.map.withCompleted(cluster.map.shardMoves());
-      cluster.map =
-          HandoffDisks.assign(
-                  still, disk -> !cluster.removed.contains(disk), cluster.removed::contains)
-              .orElseThrow();
+      cluster.map = withHandoffDisks(cluster.map.withCompleted(cluster.map.shardMoves()));
       var extents = cluster.put(bytes);
       assertThat(cluster.metric("ninebark.stripes.degraded")).isZero();
       var left =

@@ -24,6 +24,7 @@ import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.KnownClusterMap;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.StripeKind;
@@ -62,6 +63,12 @@ public final class TestCluster implements AutoCloseable {
   public final UUID cluster = new UUID(1, 2);
   public final List<DiskLocation> locations;
   public volatile ClusterMap map;
+
+  /** A later map of the index, which the store gets only if it asks for it. */
+  volatile Optional<ClusterMap> published = Optional.empty();
+
+  volatile boolean isIndexOffline;
+
   public final Set<DiskId> removed = new HashSet<>();
   public final ConcurrentLinkedQueue<Found> found = new ConcurrentLinkedQueue<>();
   public final SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -112,7 +119,7 @@ public final class TestCluster implements AutoCloseable {
     return new StripeStore(
         config,
         new DataCipher(new byte[32]),
-        () -> map,
+        new LaggingMap(),
         this::disk,
         InstantSource.system(),
         ThreadLocalRandom::current,
@@ -120,6 +127,22 @@ public final class TestCluster implements AutoCloseable {
         new ClientTraffic(),
         services,
         meters);
+  }
+
+  private final class LaggingMap implements KnownClusterMap {
+    @Override
+    public ClusterMap get() {
+      return map;
+    }
+
+    @Override
+    public ClusterMap refresh() throws IOException {
+      if (isIndexOffline) {
+        throw new IOException("the index does not respond");
+      }
+      published.ifPresent(later -> map = later);
+      return map;
+    }
   }
 
   public void open() throws IOException {
