@@ -13,9 +13,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import ninebark.deploy.admin.cluster.FreePorts;
 
-/** Moto, which has queues of SQS and topics of SNS in its memory. */
+/**
+ * Moto, which has queues of SQS and topics of SNS in its memory.
+ *
+ * <p>A topic accepts and drops messages until it has a subscriber, and each start creates it again.
+ * So the store reaches Moto through a port that opens only after the subscription.
+ */
 final class Sqs extends Broker {
   private static final String ACCOUNT = "123456789012";
   private static final String TOPIC_ARN =
@@ -26,6 +33,8 @@ final class Sqs extends Broker {
           Pattern.DOTALL);
 
   private final HttpClient http = HttpClient.newHttpClient();
+  private final int motoPort = FreePorts.find(1).getFirst();
+  private Optional<ForwardedPort> forwarded = Optional.empty();
 
   Sqs(Path folder) throws IOException {
     super(folder);
@@ -66,7 +75,7 @@ final class Sqs extends Broker {
   @Override
   ProcessBuilder command() {
     return new ProcessBuilder(
-        programs().getFirst().toString(), "-H", "127.0.0.1", "-p", Integer.toString(port));
+        programs().getFirst().toString(), "-H", "127.0.0.1", "-p", Integer.toString(motoPort));
   }
 
   private String call(String service, Map<String, String> fields)
@@ -81,7 +90,7 @@ final class Sqs extends Broker {
     // Moto chooses the service by the signature, which it does not verify.
     var response =
         http.send(
-            HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/"))
+            HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + motoPort + "/"))
                 .timeout(Duration.ofSeconds(5))
                 .header("content-type", "application/x-www-form-urlencoded")
                 .header(
@@ -97,7 +106,7 @@ final class Sqs extends Broker {
   }
 
   private String queue(String kind) {
-    return "http://127.0.0.1:" + port + "/" + ACCOUNT + "/" + kind + ".fifo";
+    return "http://127.0.0.1:" + motoPort + "/" + ACCOUNT + "/" + kind + ".fifo";
   }
 
   @Override
@@ -130,6 +139,13 @@ final class Sqs extends Broker {
                 "Endpoint", "arn:aws:sqs:us-east-1:" + ACCOUNT + ":sns.fifo",
                 "Attributes.entry.1.key", "RawMessageDelivery",
                 "Attributes.entry.1.value", "true"));
+    forwarded = Optional.of(new ForwardedPort(port, motoPort));
+  }
+
+  @Override
+  public void kill() throws InterruptedException {
+    forwarded.ifPresent(ForwardedPort::close);
+    super.kill();
   }
 
   @Override
