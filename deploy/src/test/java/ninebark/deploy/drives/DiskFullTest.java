@@ -120,7 +120,7 @@ class DiskFullTest {
   @Test
   void a_rebuild_that_does_not_fit_spares_the_reserves_and_ends_when_objects_are_deleted()
       throws Exception {
-    var disks = IntStream.range(0, 6).mapToObj(i -> folder.resolve("disk-" + i)).toList();
+    var disks = IntStream.range(0, 5).mapToObj(i -> folder.resolve("disk-" + i)).toList();
     for (var disk : disks) {
       Files.createDirectory(disk);
       Files.writeString(disk.resolve(Hardware.DECLARATION), "name " + disk.getFileName());
@@ -128,7 +128,7 @@ class DiskFullTest {
     var config =
         """
         disks: %s
-        disk: {capacity-bytes: 48 MiB, reserve-bytes: 16 MiB}
+        disk: {capacity-bytes: 64 MiB, reserve-bytes: 16 MiB}
         classes:
           STANDARD: {scheme: "RS(2,2)", survives-disks-count: 2, survives-azs-count: 0}
           REDUCED_REDUNDANCY: null
@@ -144,12 +144,18 @@ class DiskFullTest {
             .formatted(disks);
     try (var store = TestStore.start(folder.resolve("data"), config);
         var s3 = store.client()) {
+      // Otherwise the shares of the root key would limit the drives that may fail.
+      var savedKey = folder.resolve("saved.key").toString();
+      CommandOutput.printed(
+          0, "keys", "root", "backup", savedKey, "--data=" + folder.resolve("data"));
       s3.createBucket(r -> r.bucket("full"));
-      // With their parity, these take 168 MiB, and five disks have room for 160 MiB.
-      int count = 21;
+      // A disk has room for 23 shards, so four disks cannot hold these objects. With more objects,
+      // two of the five disks could fill up early, and an upload would then lack a shard.
+      int count = 24;
       for (int i = 0; i < count; i++) {
         putWhenThereIsSpace(s3, i);
       }
+      assertThat(drivesThatMayFail(store)).isEqualTo(2);
       Files.move(disks.getLast(), folder.resolve("unplugged"));
       var pages = store.pages();
       Await.await(TIMEOUT, () -> pages.page("/status").body().contains("is offline"));
@@ -159,7 +165,7 @@ class DiskFullTest {
       Await.await(TIMEOUT, () -> pages.page("/status").body().contains("is full"));
       assertThat(pages.json("/disks").findValues("heldBytes"))
           .isNotEmpty()
-          .allSatisfy(held -> assertThat(held.asLong()).isLessThanOrEqualTo(32L << 20));
+          .allSatisfy(held -> assertThat(held.asLong()).isLessThanOrEqualTo(48L << 20));
       assertThat(drivesThatMayFail(store)).isEqualTo(1);
       for (int i = 0; i < count; i++) {
         assertThat(read(s3, i)).isEqualTo(Bodies.of(i, BYTES));
