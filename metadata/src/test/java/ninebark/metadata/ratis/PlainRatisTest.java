@@ -584,13 +584,16 @@ class PlainRatisTest {
 
   /**
    * Ratis registers a chunk only after sending it, so a quick reply is unexpected too. That needs
-   * no correction.
+   * no correction: unlike a missing reply, it ends the transfer, which the leader then repeats or
+   * counts as complete.
    */
   @Test
-  void an_unexpected_reply_only_makes_the_leader_repeat_its_snapshot() throws Exception {
+  void an_unexpected_reply_to_a_snapshot_does_not_stop_the_leader() throws Exception {
     try (var follower = followerBehindSnapshot(2)) {
       lead(follower, SupportedRpcType.GRPC);
-      await("a third transfer", () -> follower.snapshotTransfers.get() >= 3);
+      await("a transfer", () -> follower.snapshotTransfers.get() > 0);
+      follower.needsSnapshot = false;
+      await("its first commit", () -> replica.getInfo().isLeaderReady());
     }
   }
 
