@@ -76,12 +76,15 @@ class EnduranceIT {
   private static final String CONFIG =
       """
       declare: {buckets: {plain: {}, replicated: {versioning: true}}}
-      gateway: {destinations: {hook: {url: "http://127.0.0.1:%d"}}}
       lifecycle: {day-length: 2 min}
       snapshots: {interval: 30 s}
       garbage-collection: {grace: 30 s}
       scrub: {check-interval: 10 min}
       """;
+
+  /** Both sites need it, because the rules for events are replicated with their bucket. */
+  private static final String DESTINATION =
+      "gateway: {destinations: {hook: {url: 'http://127.0.0.1:%d'}}}";
 
   private static final String RULES =
       """
@@ -168,15 +171,11 @@ class EnduranceIT {
   void memory_threads_open_files_and_garbage_level_off_and_all_copies_stay_equal()
       throws Exception {
     disks = new FullDisks(folder);
-    var yaml =
-        TestStore.https(folder)
-            + disks.config()
-            + CONFIG.formatted(receiver.getAddress().getPort());
-    var config = Files.writeString(folder.resolve("ninebark.yaml"), yaml);
+    var destination = DESTINATION.formatted(receiver.getAddress().getPort());
+    var yaml = TestStore.https(folder) + disks.config() + CONFIG + destination;
     var data = folder.resolve("first");
-    var options = StoreProcess.Options.LAUNCHED.with("--config", config.toString());
-    try (var store = StoreProcess.start(data, options);
-        var second = StoreProcess.start(folder.resolve("second"), StoreProcess.Options.LAUNCHED);
+    try (var store = start(data, yaml);
+        var second = start(folder.resolve("second"), destination);
         var s3 = StoreProcess.client(endpoint(store), authority());
         var atSecond = second.client()) {
       startCopies(data, second.endpoint());
@@ -204,6 +203,12 @@ class EnduranceIT {
       assertFlat(samples);
       assertFullAndTurnedOver(samples);
     }
+  }
+
+  private StoreProcess start(Path data, String yaml) throws Exception {
+    var config = Files.writeString(folder.resolve(data.getFileName() + ".yaml"), yaml);
+    return StoreProcess.start(
+        data, StoreProcess.Options.LAUNCHED.with("--config", config.toString()));
   }
 
   /** The other objects move to the tier, so whatever else stays on the disks has leaked. */
