@@ -97,8 +97,11 @@ public final class Texts {
                 && Character.isLetter(text.codePointBefore(at))
                 && (at + 1 == text.length() || !Character.isLetter(text.codePointAt(at + 1)));
         result.append(endsWord ? 'ς' : 'σ');
+      } else if (c == 'İ') {
+        // The only letter that becomes two characters. Java's own method is slow to find them.
+        result.append("i\u0307");
       } else {
-        result.append(Character.toString(c).toLowerCase(Locale.ROOT));
+        result.appendCodePoint(Character.toLowerCase(c));
       }
     }
     return result.toString();

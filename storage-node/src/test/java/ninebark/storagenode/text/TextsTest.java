@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.re2j.Pattern;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class TextsTest {
@@ -24,6 +25,16 @@ class TextsTest {
       assertThat(Texts.lowerCase(text)).isEqualTo(text.toLowerCase(Locale.ROOT));
       assertThat(Texts.upperCase(text)).isEqualTo(text.toUpperCase(Locale.ROOT));
     }
+  }
+
+  @Test
+  void each_character_has_the_lower_case_that_java_gives_it() {
+    var different =
+        IntStream.rangeClosed(0, Character.MAX_CODE_POINT)
+            .mapToObj(Character::toString)
+            .filter(text -> !Texts.lowerCase(text).equals(text.toLowerCase(Locale.ROOT)));
+
+    assertThat(different).isEmpty();
   }
 
   /** Java's own methods would take hours. */
