@@ -21,6 +21,7 @@ import ninebark.gateway.access.policy.AttachedPolicy;
 import ninebark.gateway.access.policy.Caller;
 import ninebark.gateway.access.policy.Permissions;
 import ninebark.gateway.access.policy.Permissions.Limit;
+import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.access.policy.PolicyKind;
 import ninebark.gateway.access.policy.PrincipalText;
 import ninebark.gateway.access.principal.KeyHolder;
@@ -177,9 +178,7 @@ final class SimulationActions {
             .map(AccountId::new)
             .orElse(account);
     return call.optional("ResourcePolicy")
-        .map(text ->
-            IamResource.parsePolicy(
-                PolicyKind.BUCKET, PrincipalText.replace(text, call.draft().base()::storedName)))
+        .map(text -> resourcePolicy(call, text))
         .map(policy ->
             new BucketAccess(
                 owner,
@@ -187,6 +186,13 @@ final class SimulationActions {
                 Optional.empty(),
                 PublicAccessBlock.NONE,
                 call.draft().base().accounts().controls(owner.value())));
+  }
+
+  private static Policy resourcePolicy(Call call, String text) {
+    // Principals can be replaced only in a valid policy.
+    var _ = IamResource.parsePolicy(PolicyKind.BUCKET, text);
+    return IamResource.parsePolicy(
+        PolicyKind.BUCKET, PrincipalText.replace(text, call.draft().base()::storedName));
   }
 
   /** Returns the values of condition keys in the call, by their names in lower case. */

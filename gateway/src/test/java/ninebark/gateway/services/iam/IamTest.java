@@ -568,6 +568,20 @@ class IamTest {
   }
 
   @Test
+  void a_simulation_refuses_a_resource_policy_that_is_not_json() {
+    assertThatThrownBy(() ->
+            iam.simulateCustomPolicy(r ->
+                r.policyInputList(statement("Allow", "s3:Get*", "*"))
+                    .actionNames("s3:GetObject")
+                    .resourcePolicy("no policy")))
+        .isInstanceOfSatisfying(
+            IamException.class,
+            refused ->
+                assertThat(refused.awsErrorDetails().errorCode())
+                    .isEqualTo("MalformedPolicyDocument"));
+  }
+
+  @Test
   void a_user_needs_permissions_to_manage_identities() {
     var eve = iam(user("eve"));
     assertThatThrownBy(() -> eve.createUser(r -> r.userName("mallory")))
