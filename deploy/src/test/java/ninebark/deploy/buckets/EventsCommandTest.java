@@ -2,17 +2,22 @@ package ninebark.deploy.buckets;
 
 import static ninebark.deploy.fixture.CommandOutput.printed;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import ninebark.deploy.TopCommands;
+import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.admin.events.EventsCommand;
 import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.CommandOutput;
@@ -104,6 +109,11 @@ class EventsCommandTest {
           .satisfiesExactly(
               first -> assertThat(first).contains("\"Key\":\"photos/a\""),
               second -> assertThat(second).contains("\"Key\":\"photos/b\""));
+      var client =
+          new AdminClient(URI.create("http://" + admin), Optional.empty(), () -> TestStore.ROOT);
+      assertThatThrownBy(
+              () -> client.send("/events/replay", Map.of("bucket", "photos"), "", TIMEOUT))
+          .hasMessageContaining("from: found '', expected a time");
 
       assertThat(TopCommands.run("bucket", "events", "remove", "unknown", "--admin", admin))
           .isEqualTo(1);
