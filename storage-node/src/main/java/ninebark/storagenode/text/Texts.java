@@ -98,7 +98,7 @@ public final class Texts {
                 && (at + 1 == text.length() || !Character.isLetter(text.codePointAt(at + 1)));
         result.append(endsWord ? 'ς' : 'σ');
       } else if (c == 'İ') {
-        // The only letter that becomes two characters. Java's own method is slow to find them.
+        // Only this letter becomes two characters, for which String.toLowerCase is slow.
         result.append("i\u0307");
       } else {
         result.appendCodePoint(Character.toLowerCase(c));
