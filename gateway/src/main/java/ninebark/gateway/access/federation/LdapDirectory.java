@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.security.GeneralSecurityException;
 import java.text.Normalizer;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
@@ -85,11 +86,7 @@ public final class LdapDirectory {
 
   /** Returns the user with this name and password. */
   public User login(String typedName, String password) throws LoginException {
-    // Normalizing takes quadratic time for a run of accents.
-    if (typedName.length() > MAX_TYPED_CHARS) {
-      throw wrongPassword();
-    }
-    var name = normalized(typedName);
+    var name = normalized(typedName).orElseThrow(LdapDirectory::wrongPassword);
     // Servers accept an empty password as an anonymous login.
     if (!isLegalName(name) || password.isEmpty()) {
       throw wrongPassword();
@@ -122,11 +119,18 @@ public final class LdapDirectory {
   /**
    * Returns the spelling that policies know. Servers ignore additional blanks and other forms of
    * the same characters (RFC 4518), and a user must not have several names here.
+   *
+   * @return empty if the text is too long for a name
    */
-  public static String normalized(String name) {
-    return Pattern.compile(" +")
-        .matcher(Normalizer.normalize(name, Normalizer.Form.NFKC).strip())
-        .replaceAll(" ");
+  public static Optional<String> normalized(String name) {
+    // Normalizing takes quadratic time for a run of accents.
+    if (name.length() > MAX_TYPED_CHARS) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Pattern.compile(" +")
+            .matcher(Normalizer.normalize(name, Normalizer.Form.NFKC).strip())
+            .replaceAll(" "));
   }
 
   /** Escapes the characters that have a meaning in a DN. */

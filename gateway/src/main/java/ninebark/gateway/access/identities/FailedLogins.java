@@ -75,7 +75,7 @@ public final class FailedLogins {
   /** All spellings that a directory takes for the same user share one count. */
   private static Source source(Optional<InetAddress> client, String name) {
     var address = client.map(InetAddress::getAddress).orElse(new byte[0]);
-    var user = Texts.lowerCase(Texts.upperCase(LdapDirectory.normalized(name)));
+    var user = Texts.lowerCase(Texts.upperCase(LdapDirectory.normalized(name).orElse("")));
     return new Source(
         HexFormat.of().formatHex(address, 0, Math.min(address.length, NETWORK_BYTES)),
         user.substring(0, Math.min(user.length(), MAX_NAME_LENGTH)));

@@ -367,6 +367,17 @@ class LdapLoginTest {
     }
   }
 
+  /** Normalizing such a text, only to count its failure, took a second if it had many accents. */
+  @Test
+  void a_text_that_is_too_long_for_a_name_is_refused_before_it_is_normalized() throws Exception {
+    for (int count = 0; count < 10; count++) {
+      assertThat(login(store, "fay" + " ".repeat(300), "x")).contains("InvalidIdentityToken");
+    }
+
+    assertThat(login(store, "fay", "x")).contains("InvalidIdentityToken");
+    assertThat(login(store, "\u0301\u0316".repeat(300), "x")).contains("Throttling");
+  }
+
   @Test
   void wrong_and_missing_passwords_and_users_without_groups_are_refused() throws Exception {
     for (var wrong :
