@@ -2,7 +2,6 @@ package ninebark.deploy.admin.clock;
 
 import java.io.IOException;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.Map;
 import java.util.function.Function;
 import ninebark.gateway.services.admin.AdminAction;
@@ -29,21 +28,16 @@ public final class ClockEndpoints {
         AdminEndpoint.get(
             AdminAction.GET_STATUS, _ -> Response.json(ClockView.of(time.freshState()))),
         CONFIRM,
-        local.apply(request -> confirm(time, request.parameter(DATE).orElse(""))));
+        local.apply(request -> confirm(time, request.time(DATE))));
   }
 
-  private static Response confirm(Timekeeper time, String date) throws IOException {
-    try {
-      return time.confirm(Instant.parse(date))
-          ? Response.json(ClockView.of(time.state()))
-          : Response.error(
-              409,
-              "the clock no longer shows "
-                  + date
-                  + ", so nothing was changed; run the command again");
-    } catch (DateTimeParseException _) {
-      return Response.error(
-          400, "date: found '%s', expected a time such as 2027-01-31T12:00:00Z".formatted(date));
-    }
+  private static Response confirm(Timekeeper time, Instant date) throws IOException {
+    return time.confirm(date)
+        ? Response.json(ClockView.of(time.state()))
+        : Response.error(
+            409,
+            "the clock no longer shows "
+                + date
+                + ", so nothing was changed; run the command again");
   }
 }

@@ -1,9 +1,7 @@
 package ninebark.deploy.admin.events;
 
 import java.io.IOException;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -206,18 +204,12 @@ public record EventEndpoints(
             .findBucket(request.parameter(BUCKET).orElse(""))
             .orElseThrow(() -> new IOException("there is no such bucket"));
     request.require("s3:ListBucket", bucket.name().value(), "");
-    var from = request.parameter(FROM).orElse("");
-    try {
-      return Response.json(
-          new EventReplay(index, destinations)
-              .send(
-                  bucket,
-                  request.parameter(ARN).orElse(""),
-                  Instant.parse(from),
-                  request.parameter(AFTER).orElse("")));
-    } catch (DateTimeParseException _) {
-      return Response.error(
-          400, "from: found '%s', expected a time such as 2027-01-31T12:00:00Z".formatted(from));
-    }
+    return Response.json(
+        new EventReplay(index, destinations)
+            .send(
+                bucket,
+                request.parameter(ARN).orElse(""),
+                request.time(FROM),
+                request.parameter(AFTER).orElse("")));
   }
 }

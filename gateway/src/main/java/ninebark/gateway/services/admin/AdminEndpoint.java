@@ -1,6 +1,8 @@
 package ninebark.gateway.services.admin;
 
 import java.io.IOException;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.QueryParameters;
@@ -63,6 +65,17 @@ public record AdminEndpoint(boolean isPost, AdminAction action, Cost cost, Handl
       }
       throw S3Error.INVALID_ARGUMENT.because(
           "%s: found '%s', expected %d to %d".formatted(name, text.orElse(""), min, max));
+    }
+
+    /** Returns a time in the notation of ISO 8601, or refuses the request. */
+    public Instant time(String name) {
+      var text = parameter(name).orElse("");
+      try {
+        return Instant.parse(text);
+      } catch (DateTimeParseException _) {
+        throw S3Error.INVALID_ARGUMENT.because(
+            "%s: found '%s', expected a time such as 2027-01-31T12:00:00Z".formatted(name, text));
+      }
     }
   }
 
