@@ -29,12 +29,15 @@ import org.slf4j.LoggerFactory;
  */
 final class FuzzedStore implements AutoCloseable {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{([a-z-]+)}");
+
+  /** No LDAP server listens at that port, but a login is read and counted before it is sent. */
   private static final String CONFIG =
       """
       lifecycle: {day-length: 2 s}
       gateway:
         http: {trusted-proxies: [127.0.0.1]}
         destinations: {hook: {url: "http://127.0.0.1:%d/"}}
+        ldap: {url: "ldap://127.0.0.1:1", user: "uid=%%s,dc=example", groups: "dc=example"}
       """;
 
   /** Requests that read what a write has stored. */
@@ -107,6 +110,15 @@ final class FuzzedStore implements AutoCloseable {
     return store;
   }
 
+  /** Returns the errors and stack traces that the store has logged since the last call. */
+  List<String> takeLoggedErrors() {
+    var errors = new ArrayList<String>();
+    for (var entry = logged.poll(); entry != null; entry = logged.poll()) {
+      errors.add("logged: " + entry);
+    }
+    return errors;
+  }
+
   int sessionCount() {
     return sessionCount;
   }
@@ -136,9 +148,7 @@ final class FuzzedStore implements AutoCloseable {
         var _ = send(new RequestText(line.replaceFirst("\\w+", "GET")));
         READS.forEach(read -> send(new RequestText(read)));
       }
-      for (var entry = logged.poll(); entry != null; entry = logged.poll()) {
-        faults.add("logged: " + entry);
-      }
+      faults.addAll(takeLoggedErrors());
       if (!faults.isEmpty()) {
         var text = "%s bucket:\n%s\n%s".formatted(kind, request, String.join("\n", faults));
         faults.clear();

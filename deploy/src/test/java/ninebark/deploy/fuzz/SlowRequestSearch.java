@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -29,14 +30,16 @@ import ninebark.deploy.fuzz.FuzzedStore.Session;
 import ninebark.deploy.fuzz.RequestProbes.Asked;
 import ninebark.deploy.fuzz.RequestProbes.Part;
 import ninebark.gateway.http.message.QueryParameters;
+import ninebark.storagenode.fixture.Pace;
 
 /**
  * Lengthens each value of each operation with runs of one unit or with numbered copies, and
- * measures the CPU time of the threads that serve the request. It must be loaded by a {@link
- * ProbingLoader}.
+ * measures the CPU time of the threads that serve the request. An internal error is a finding too.
+ * It must be loaded by a {@link ProbingLoader}.
  *
- * <p>Only a request that seems too costly is measured again, and its least time counts. So neither
- * the compiler nor background work can make the test fail.
+ * <p>A request that seems too costly is measured again. Its least time counts, corrected by the
+ * {@link MachineSpeed}, and a finding must last for some seconds. So neither the compiler, nor
+ * background work, nor a slow machine can make the test fail.
  */
 public final class SlowRequestSearch implements Callable<List<String>> {
   private static final List<String> UNITS =
@@ -82,6 +85,11 @@ public final class SlowRequestSearch implements Callable<List<String>> {
 
   /** Below this, growth cannot be told from noise. */
   private static final long NOISE_NANOS = Duration.ofMillis(25).toNanos();
+
+  /** A finding counts only if it shows in so many rounds, with this pause between them. */
+  private static final int ROUND_COUNT = 3;
+
+  private static final Duration ROUND_PAUSE = Duration.ofSeconds(3);
 
   /**
    * A declared step may take four times its nominal time, because tests use the simple compiler.
@@ -130,6 +138,10 @@ public final class SlowRequestSearch implements Callable<List<String>> {
     long undeclaredNanos() {
       return nanos - NANOS_PER_STEP * steps;
     }
+
+    Cost dividedBy(double slowness) {
+      return new Cost(request, status, (long) (nanos / slowness), steps);
+    }
   }
 
   /**
@@ -171,6 +183,7 @@ public final class SlowRequestSearch implements Callable<List<String>> {
         }
       }
       if (runsPerValue > 0) {
+        store.takeLoggedErrors().forEach(this::note);
         costliest.sort(Comparator.comparingLong(Cost::nanos).reversed());
         var worst = costliest.stream().limit(10).toList();
         System.out.printf(
@@ -337,19 +350,15 @@ public final class SlowRequestSearch implements Callable<List<String>> {
     var hostile = session.resolve(grown.apply(length));
     var cost = measure(hostile);
     if (cost.undeclaredNanos() > NOISE_NANOS) {
-      long least = leastUndeclared(hostile, cost.undeclaredNanos());
-      // The owner's own commands may be costly, but not because of a long value.
-      long usual =
-          least > NOISE_NANOS && isAdmin(request)
-              ? leastUndeclared(session.resolve(request), Long.MAX_VALUE)
-              : 0;
-      if (least - 2 * usual > MAX_NANOS) {
+      var usual = session.resolve(request);
+      var quarter = session.resolve(grown.apply(length / 4));
+      if (lasts(() -> excessNanos(hostile, usual) > MAX_NANOS)) {
         note("takes too long: " + describe(cost));
-      } else if (least - 2 * usual > NOISE_NANOS) {
-        var quarter = session.resolve(grown.apply(length / 4));
-        if (leastNanos(hostile) > 8 * leastNanos(quarter)) {
-          note("grows faster than its length: " + describe(cost));
-        }
+      } else if (lasts(
+          () ->
+              excessNanos(hostile, usual) > NOISE_NANOS
+                  && leastNanos(hostile) > 8 * leastNanos(quarter))) {
+        note("grows faster than its length: " + describe(cost));
       }
     }
     remember(cost);
@@ -357,7 +366,7 @@ public final class SlowRequestSearch implements Callable<List<String>> {
       for (var next : AFTER_SETTING) {
         var after = measure(session.resolve(next));
         if (after.undeclaredNanos() > MAX_NANOS
-            && leastUndeclared(after.request, after.undeclaredNanos()) > MAX_NANOS) {
+            && lasts(() -> leastUndeclared(after.request) > MAX_NANOS)) {
           note("takes too long: " + describe(after) + "\nafter " + describe(cost));
         }
       }
@@ -385,10 +394,29 @@ public final class SlowRequestSearch implements Callable<List<String>> {
         .replaceAll("fuzz-\\d+|(?s)(\\?[\\w-]*|Action=\\w+|\\n> [^A]).*", "$1");
   }
 
-  private long leastUndeclared(RequestText request, long first) {
-    long least = first;
+  /** A burst of background work can outlast several measurements in a row, but not all rounds. */
+  private static boolean lasts(BooleanSupplier finding) {
+    for (int round = 1; finding.getAsBoolean(); round++) {
+      if (round == ROUND_COUNT) {
+        return true;
+      }
+      Pace.pause(ROUND_PAUSE);
+    }
+    return false;
+  }
+
+  /** The owner's own commands may be costly, but not because of a long value. */
+  private long excessNanos(RequestText hostile, RequestText usual) {
+    long least = leastUndeclared(hostile);
+    return least > NOISE_NANOS && isAdmin(usual) ? least - 2 * leastUndeclared(usual) : least;
+  }
+
+  /** Returns the undeclared time of a request as the reference machine would have it. */
+  private long leastUndeclared(RequestText request) {
+    double slowness = MachineSpeed.slowness();
+    long least = Long.MAX_VALUE;
     for (int i = 0; i < 3 && least > NOISE_NANOS; i++) {
-      least = Math.min(least, measure(request).undeclaredNanos());
+      least = Math.min(least, measure(request).dividedBy(slowness).undeclaredNanos());
     }
     return least;
   }

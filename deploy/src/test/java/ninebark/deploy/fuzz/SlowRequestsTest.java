@@ -24,7 +24,7 @@ class SlowRequestsTest {
 
   @TempDir Path folder;
 
-  /** The bugs of release 0.4.0, each with the value that shows it and the edit that restores it. */
+  /** Former bugs, each with the value that shows it and the edit that restores it. */
   enum SlowFault {
     RANGE(
         "\nrange: (bytes=0-1)",
@@ -40,7 +40,12 @@ class SlowRequestsTest {
         "\"aws:Referer\":\"(\\*)\"",
         "access/policy/Policy.java",
         "budget.spendOnMatching(steps);",
-        "");
+        ""),
+    LOGIN_NAME(
+        "LDAPUsername=(a)",
+        "access/federation/LdapDirectory.java",
+        "name.length() > MAX_TYPED_CHARS",
+        "false");
 
     final String value;
     final String source;
