@@ -67,6 +67,14 @@ public abstract sealed class IamResource {
     }
   }
 
+  public static final int MAX_TAGS = 50;
+
+  /** The message for a tag that fails {@link #isTag}. */
+  public static final String TAG_RULE =
+      "The key of a tag must have 1 to 128 characters, and its value at most 256.";
+
+  private static final int MAX_TAG_KEY_CHARACTERS = 128;
+  private static final int MAX_TAG_VALUE_CHARACTERS = 256;
   private static final Pattern NAME = Pattern.compile("[\\w+=,.@-]{1,128}");
 
   public String name = "";
@@ -97,6 +105,13 @@ public abstract sealed class IamResource {
   /** Returns true if an identity may have this name. */
   public static boolean isName(String name) {
     return NAME.matcher(name).matches();
+  }
+
+  /** Returns true if a new tag has the lengths that AWS allows. Stored tags may be longer. */
+  public static boolean isTag(String key, String value) {
+    return !key.isEmpty()
+        && key.codePointCount(0, key.length()) <= MAX_TAG_KEY_CHARACTERS
+        && value.codePointCount(0, value.length()) <= MAX_TAG_VALUE_CHARACTERS;
   }
 
   /** Parses a policy, or throws the error of IAM and STS. */

@@ -42,7 +42,6 @@ record Call(
     MfaCheck mfa,
     Instant now) {
   private static final Pattern PATH = Pattern.compile("/|/[!-\\x7e]{1,510}/");
-  private static final int MAX_TAGS = 50;
   private static final int MAX_PAGE = 1_000;
   private static final int DEFAULT_PAGE = 100;
 
@@ -119,21 +118,25 @@ record Call(
 
   Map<String, String> tags() {
     var tags = new LinkedHashMap<String, String>();
-    for (int number = 1; number <= MAX_TAGS + 1; number++) {
+    for (int number = 1; number <= IamResource.MAX_TAGS + 1; number++) {
       var member = "Tags.member." + number;
       var key = parameters.first(member + ".Key");
       if (key.isEmpty()) {
         break;
       }
-      tags.put(key.get(), parameters.first(member + ".Value").orElse(""));
+      var value = parameters.first(member + ".Value").orElse("");
+      if (!IamResource.isTag(key.get(), value)) {
+        throw IamException.invalid(IamResource.TAG_RULE);
+      }
+      tags.put(key.get(), value);
     }
     return tags;
   }
 
   void addTags(Map<String, String> tags) {
     tags.putAll(tags());
-    if (tags.size() > MAX_TAGS) {
-      throw IamException.limitExceeded("Cannot exceed quota for tags: " + MAX_TAGS);
+    if (tags.size() > IamResource.MAX_TAGS) {
+      throw IamException.limitExceeded("Cannot exceed quota for tags: " + IamResource.MAX_TAGS);
     }
   }
 

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import ninebark.gateway.access.identities.IamException;
+import ninebark.gateway.access.identities.IamResource;
 import ninebark.gateway.access.identities.IamResource.Control;
 import ninebark.gateway.access.identities.IamResource.Kind;
 import ninebark.gateway.access.identities.IamResource.Member;
@@ -21,8 +22,6 @@ import tools.jackson.databind.node.ObjectNode;
  */
 record OrganizationsCall(
     JsonNode parameters, ObjectNode response, IdentityDraft draft, SecretBox secrets, Instant now) {
-  private static final int MAX_TAGS = 50;
-
   /** An action of AWS Organizations. */
   interface Action {
     void run(OrganizationsCall call);
@@ -90,10 +89,15 @@ record OrganizationsCall(
   /** Adds the tags of the parameter {@code Tags}. */
   void addTags(Map<String, String> tags) {
     for (var tag : parameters.path("Tags")) {
-      tags.put(tag.path("Key").asString(""), tag.path("Value").asString(""));
+      var key = tag.path("Key").asString("");
+      var value = tag.path("Value").asString("");
+      if (!IamResource.isTag(key, value)) {
+        throw invalid(IamResource.TAG_RULE);
+      }
+      tags.put(key, value);
     }
-    if (tags.size() > MAX_TAGS) {
-      throw invalid("Cannot exceed quota for tags: " + MAX_TAGS);
+    if (tags.size() > IamResource.MAX_TAGS) {
+      throw invalid("Cannot exceed quota for tags: " + IamResource.MAX_TAGS);
     }
   }
 

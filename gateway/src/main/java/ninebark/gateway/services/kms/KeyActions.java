@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import ninebark.gateway.access.identities.IamResource;
 import ninebark.gateway.access.identities.IamResource.Alias;
 import ninebark.gateway.access.identities.IamResource.KmsKey;
 import ninebark.gateway.access.policy.Policy;
@@ -33,9 +34,6 @@ final class KeyActions {
   private static final String RESERVED_ALIAS = "alias/aws/";
   private static final int MAX_ALIASES = 50;
   private static final int MAX_DESCRIPTION_CHARACTERS = 8_192;
-  private static final int MAX_TAGS = 50;
-  private static final int MAX_TAG_KEY_CHARACTERS = 128;
-  private static final int MAX_TAG_VALUE_CHARACTERS = 256;
 
   /** Per account. Every gateway keeps all keys in memory. */
   private static final int MAX_KEYS = 5_000;
@@ -331,15 +329,12 @@ final class KeyActions {
 
   private static void addTags(KmsCall call, KmsKey key) {
     key.tags.putAll(call.tags());
-    if (key.tags.size() > MAX_TAGS) {
+    if (key.tags.size() > IamResource.MAX_TAGS) {
       throw new KmsException(
-          "LimitExceededException", "A key can have up to " + MAX_TAGS + " tags.");
+          "LimitExceededException", "A key can have up to " + IamResource.MAX_TAGS + " tags.");
     }
     key.tags.forEach((name, value) -> {
-      if (name.isEmpty()
-          || name.length() > MAX_TAG_KEY_CHARACTERS
-          || name.startsWith("aws:")
-          || value.length() > MAX_TAG_VALUE_CHARACTERS) {
+      if (!IamResource.isTag(name, value) || name.startsWith("aws:")) {
         throw new KmsException("TagException", "The tag '" + name + "' is not valid.");
       }
     });

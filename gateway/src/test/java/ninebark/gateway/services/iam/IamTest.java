@@ -495,6 +495,34 @@ class IamTest {
     }
   }
 
+  @Test
+  void the_tags_of_identities_and_sessions_have_the_lengths_that_aws_allows() {
+    var tia = user("tia");
+    var longest = "\uD83C\uDF3F".repeat(128);
+    tagUser("tia", longest, longest + longest);
+
+    try (var sts = sts(tia)) {
+      for (var lengths : List.of(List.of(129, 0), List.of(1, 257), List.of(60_000, 0))) {
+        var key = "k".repeat(lengths.getFirst());
+        var value = "v".repeat(lengths.getLast());
+        var session =
+            AssumeRoleRequest.builder()
+                .roleArn("arn:aws:iam::" + ROOT + ":role/any")
+                .roleSessionName("s")
+                .tags(Tag.builder().key(key).value(value).build())
+                .build();
+        assertThatThrownBy(() -> tagUser("tia", key, value)).hasMessageContaining("1 to 128");
+        assertThatThrownBy(() -> sts.assumeRole(session)).hasMessageContaining("1 to 128");
+      }
+    }
+    assertThat(iam.listUserTags(r -> r.userName("tia")).tags()).hasSize(1);
+  }
+
+  private static void tagUser(String user, String key, String value) {
+    var tag = software.amazon.awssdk.services.iam.model.Tag.builder().key(key).value(value).build();
+    iam.tagUser(r -> r.userName(user).tags(tag));
+  }
+
   private static void setStatus(AwsBasicCredentials key, StatusType status) {
     iam.updateAccessKey(r -> r.userName("fay").accessKeyId(key.accessKeyId()).status(status));
   }

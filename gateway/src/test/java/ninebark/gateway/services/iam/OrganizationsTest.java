@@ -52,6 +52,10 @@ class OrganizationsTest {
     for (int i = 0; i < parameters.length; i += 2) {
       body.put(parameters[i], parameters[i + 1]);
     }
+    return send(accessKey, secretKey, action, body);
+  }
+
+  private static JsonNode send(String accessKey, String secretKey, String action, JsonNode body) {
     var response =
         SignedHttp.of(store, "organizations", accessKey, secretKey)
             .post(
@@ -108,6 +112,19 @@ class OrganizationsTest {
 
   private static S3Client s3(AwsCredentials credentials) {
     return TestStore.sdk(store.endpoint(), credentials);
+  }
+
+  @Test
+  void a_tag_of_an_account_is_refused_if_its_key_is_too_long() {
+    var body = JSON.createObjectNode().put("ResourceId", TestStore.OTHER.number());
+    var tag = body.putArray("Tags").addObject().put("Key", "k".repeat(128));
+    assertThat(errorOf(send(TestStore.ACCESS_KEY, TestStore.SECRET_KEY, "TagResource", body)))
+        .isEqualTo("none");
+
+    tag.put("Key", "k".repeat(129));
+
+    assertThat(errorOf(send(TestStore.ACCESS_KEY, TestStore.SECRET_KEY, "TagResource", body)))
+        .isEqualTo("InvalidInputException");
   }
 
   private static JsonNode createPolicy(String type, String name, String statement) {
