@@ -351,14 +351,14 @@ public final class SlowRequestSearch implements Callable<List<String>> {
     var cost = measure(hostile);
     if (cost.undeclaredNanos() > NOISE_NANOS) {
       var usual = session.resolve(request);
-      var quarter = session.resolve(grown.apply(length / 4));
-      if (lasts(() -> excessNanos(hostile, usual) > MAX_NANOS)) {
+      long excess = excessNanos(hostile, usual);
+      if (excess > MAX_NANOS && lasts(() -> excessNanos(hostile, usual) > MAX_NANOS)) {
         note("takes too long: " + describe(cost));
-      } else if (lasts(
-          () ->
-              excessNanos(hostile, usual) > NOISE_NANOS
-                  && leastNanos(hostile) > 8 * leastNanos(quarter))) {
-        note("grows faster than its length: " + describe(cost));
+      } else if (excess > NOISE_NANOS) {
+        var quarter = session.resolve(grown.apply(length / 4));
+        if (lasts(() -> leastNanos(hostile) > 8 * leastNanos(quarter))) {
+          note("grows faster than its length: " + describe(cost));
+        }
       }
     }
     remember(cost);
