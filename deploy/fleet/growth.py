@@ -32,7 +32,8 @@ def found(fleet, founders):
     launch_until_waiting([one.with_secret([first.address]) for one in others])
     began = time.monotonic()
     first.with_secret([one.address for one in founders]).launch()
-    need(all(one.comes_up() for one in founders), "all founders to start")
+    # All founders connect to each other at once, on the processors that they share.
+    need(all(one.comes_up(max(120, 15 * len(founders))) for one in founders), "all founders to start")
     say(f"{len(founders)} machines were ready {time.monotonic() - began:.0f} s after the start of the last")
     need(until(lambda: client.create_bucket(first), 30), "a bucket")
     first.command(f"keys root backup {first.root}/root-key-copy")
