@@ -30,7 +30,10 @@ import org.slf4j.LoggerFactory;
 final class FuzzedStore implements AutoCloseable {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{([a-z-]+)}");
 
-  /** No LDAP server listens at that port, but a login is read and counted before it is sent. */
+  /**
+   * The LDAP server does not exist. Naming one suffices to reach the code that reads and counts a
+   * login, because that runs before the store connects.
+   */
   private static final String CONFIG =
       """
       lifecycle: {day-length: 2 s}

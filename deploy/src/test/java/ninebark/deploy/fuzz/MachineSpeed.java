@@ -11,7 +11,10 @@ import java.util.stream.IntStream;
  * changes within seconds.
  */
 final class MachineSpeed {
-  /** The time of the sample on the reference machine, with the simple compiler. */
+  /**
+   * The CPU time of the sample that defines the reference machine, with the simple compiler. It is
+   * a chosen value: two thirds of what an idle Xeon with 2 GHz has needed.
+   */
   private static final Duration NOMINAL = Duration.ofMillis(8);
 
   private MachineSpeed() {}
