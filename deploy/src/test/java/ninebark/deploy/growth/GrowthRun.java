@@ -37,6 +37,7 @@ import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.metadata.Command;
 import ninebark.metadata.fixture.ComputedRows;
+import ninebark.metadata.lifecycle.DayLength;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.recovery.IndexRecovery;
@@ -158,6 +159,7 @@ public final class GrowthRun implements Callable<Findings> {
   @Override
   public Findings call() throws Exception {
     var config = config();
+    advanceToNoon(config.lifecycle().day());
     DataFolder.openForRecovery(config.data(), CLUSTER).close();
     Probes.replaceDisks(opened -> opened);
     start(config);
@@ -182,7 +184,7 @@ public final class GrowthRun implements Callable<Findings> {
     add(Store.class, "start", count(() -> start(config)));
     try {
       measureFirstPasses();
-      measureIdleRounds();
+      measureIdleRounds(config.lifecycle().interval());
       measurePolls();
       measureChanges();
       measureRepair();
@@ -207,6 +209,13 @@ public final class GrowthRun implements Callable<Findings> {
     } finally {
       stop();
     }
+  }
+
+  /** A day that began during the first passes would let lifecycle make a second one. */
+  private static void advanceToNoon(DayLength day) {
+    var now = Probes.clock().instant();
+    var tomorrow = day.startOf(day.dayOf(now) + 1);
+    Probes.advanceClock(now.until(tomorrow).plus(day.length().dividedBy(2)));
   }
 
   private int unpackedDriveCount(ComputedStripes.Size data) {
@@ -319,11 +328,17 @@ public final class GrowthRun implements Callable<Findings> {
     }
   }
 
-  private void measureIdleRounds() throws Exception {
+  /**
+   * Lets the interval of the periodic checks pass before each round. Otherwise the speed of the
+   * machine would decide which rounds check anything, and which return at once.
+   *
+   * @param interval at least that of the snapshots
+   */
+  private void measureIdleRounds(Duration interval) throws Exception {
     for (var loop : Turns.loops()) {
       Action round =
           () -> {
-            letSnapshotBeDue();
+            Probes.advanceClock(interval);
             runUntilIdle(loop);
           };
       add(loop, Situation.IDLE, median(round));
