@@ -35,8 +35,10 @@ public final class Probes {
   private Probes() {}
 
   private static Account account() {
-    // Without their numbers and ids, the names are few.
-    var name = Thread.currentThread().getName().replaceAll("[0-9a-f-]*[0-9][0-9a-f-]*", "#");
+    // Without their numbers and ids, the names are few. A word keeps its last letters, such as the
+    // b of "scrub", although they look like digits of an id.
+    var name =
+        Thread.currentThread().getName().replaceAll("(?<![a-z])[0-9a-f-]*[0-9][0-9a-f-]*", "#");
     return ACCOUNTS.computeIfAbsent(
         name,
         _ ->
