@@ -214,8 +214,7 @@ public final class GrowthRun implements Callable<Findings> {
   /** A day that began during the first passes would let lifecycle make a second one. */
   private static void advanceToNoon(DayLength day) {
     var now = Probes.clock().instant();
-    var tomorrow = day.startOf(day.dayOf(now) + 1);
-    Probes.advanceClock(now.until(tomorrow).plus(day.length().dividedBy(2)));
+    Probes.advanceClock(now.until(day.after(now, 0)).plus(day.length().dividedBy(2)));
   }
 
   private int unpackedDriveCount(ComputedStripes.Size data) {
@@ -332,7 +331,7 @@ public final class GrowthRun implements Callable<Findings> {
    * Lets the interval of the periodic checks pass before each round. Otherwise the speed of the
    * machine would decide which rounds check anything, and which return at once.
    *
-   * @param interval at least that of the snapshots
+   * @param interval at least as long as the interval between snapshots
    */
   private void measureIdleRounds(Duration interval) throws Exception {
     for (var loop : Turns.loops()) {
