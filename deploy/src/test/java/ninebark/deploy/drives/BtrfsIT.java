@@ -80,7 +80,10 @@ class BtrfsIT {
                   .isGreaterThan(expected));
       for (int number = 0; number < count * 3 / 4; number += 2) {
         int again = number;
-        Waiting.await(TIMEOUT, () -> put(s3, again));
+        Waiting.awaitAsserted(
+            TIMEOUT,
+            () ->
+                assertThat(put(s3, again)).as("%s", store.json("/status").path("space")).isTrue());
       }
 
       assertThat(store.metric("ninebark_disk_compacted_bytes_total")).isPositive();

@@ -17,9 +17,9 @@ import org.slf4j.LoggerFactory;
  * container with the most garbage again, so that the {@link Reclaimer} can delete that container.
  *
  * <p>Freeing a byte from a container that is half garbage costs one copied byte, and from a fuller
- * one much more. So those are compacted only while the disk has more garbage than free space, or
- * when clients have left the disk alone for a moment. Their garbage has then stopped growing, and
- * an owner who has deleted much expects the space back.
+ * one much more. So those are compacted only while the disk is full or has more garbage than free
+ * space, or when clients have left the disk alone for a moment. Their garbage has then stopped
+ * growing, and an owner who has deleted much expects the space back.
  *
  * <p>Threads: the disk's maintenance.
  */
@@ -66,7 +66,7 @@ final class Compaction {
       if (totals.mostGarbagePercent() == 0
           || (totals.mostGarbagePercent()
                   < (isQuiet ? QUIET_GARBAGE_PERCENT : CHEAP_GARBAGE_PERCENT)
-              && totals.reclaimableBytes() <= log.freeBytes())) {
+              && !isShortOfSpace(totals))) {
         return false;
       }
       var emptiest = writer.call(log.containers()::emptiest);
@@ -89,6 +89,15 @@ final class Compaction {
       writer.run(() -> log.containers().defer(number));
     }
     return true;
+  }
+
+  /**
+   * A full disk still has a little free space, which uploads cannot use. They would wait for ever
+   * for garbage that is less than that.
+   */
+  private boolean isShortOfSpace(ContainerTable.Totals totals) {
+    long free = log.freeBytes();
+    return !log.isRoom(free) || totals.reclaimableBytes() > free;
   }
 
   /** Returns true if a container is compacted at the latest when the disk is quiet. */

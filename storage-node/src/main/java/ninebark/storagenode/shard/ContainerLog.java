@@ -951,7 +951,8 @@ final class ContainerLog {
     return room ? reported == DiskState.FULL : reported == DiskState.UP;
   }
 
-  private boolean isRoom(long freeBytes) {
+  /** Returns false if a disk with so much free space is full. Any thread. */
+  boolean isRoom(long freeBytes) {
     return freeBytes >= config.preallocationBytes();
   }
 

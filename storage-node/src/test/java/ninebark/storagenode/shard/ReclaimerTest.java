@@ -395,6 +395,32 @@ class ReclaimerTest {
     assertThat(hasSpace && disk.store.awaitsCompaction()).isEqualTo(isPending);
   }
 
+  /** A disk is full before its free space is zero, because containers grow in steps. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 25, 50, 85, 95})
+  void without_holes_a_full_disk_frees_even_little_garbage(int freePercentOfStep)
+      throws IOException {
+    var config =
+        new ShardStoreConfig(10L * BYTES, Optional.empty(), false, SimulatedDisk.CONFIG.internal());
+    disk = new SimulatedDisk(1, config);
+    disk.files.setPunchesHoles(false);
+    for (int number = 0; number < 6; number++) {
+      disk.put(number, BYTES);
+    }
+    erase(0);
+    disk.reclaim();
+    assertThat(disk.store.containers()).contains(1);
+
+    long freeBytes = config.preallocationBytes() * freePercentOfStep / 100;
+    for (long space = 30L * BYTES; disk.store.status().freeBytes() > freeBytes; space -= 100) {
+      disk.files.setSpace(space);
+    }
+    disk.reclaim();
+
+    assertThat(disk.store.containers()).doesNotContain(1);
+    assertHoldsOnly(BYTES, 1, 2, 3, 4, 5);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"write", "sync", "punch"})
   void a_failed_step_keeps_the_tombstone_and_is_repeated(String step) throws IOException {
