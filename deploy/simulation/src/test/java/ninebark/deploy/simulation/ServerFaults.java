@@ -7,9 +7,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -54,6 +56,9 @@ final class ServerFaults {
   /** True if a fault of this round allows the process to end by itself. */
   private boolean hasHitDrives;
 
+  /** The drives that a start cannot count, because this round has damaged their proposals. */
+  private final Set<SimulatedDrive> withoutVote = new HashSet<>();
+
   ServerFaults(
       Random random, SimulatedServer server, Optional<SimulatedServer> remote, ServerOwner owner) {
     this.remote = remote;
@@ -77,6 +82,7 @@ final class ServerFaults {
    */
   void runRound(int tolerance) throws IOException, InterruptedException {
     hasHitDrives = false;
+    withoutVote.clear();
     server.exits.clear();
     pause();
     // This comes first, because an upload beside missing drives gets less redundancy.
@@ -100,6 +106,11 @@ final class ServerFaults {
     if (!hasHitDrives && !server.exits.isEmpty()) {
       throw new Violation("the server has ended although its drives work: " + server.exits);
     }
+  }
+
+  /** Returns the number of drives that the last round has kept from counting for a start. */
+  int lostVoteCount() {
+    return withoutVote.size();
   }
 
   private void pause() throws InterruptedException {
@@ -162,9 +173,11 @@ final class ServerFaults {
     for (var kind : chosen) {
       for (var file : some(byKind.getOrDefault(kind, List.of()), 1)) {
         boolean isUnreadable = random.nextInt(4) > 0;
-        drive
-            .breakPage(file, isUnreadable)
-            .ifPresent(at -> note("%s at %d of %s", isUnreadable ? "EIO" : "noise", at, file));
+        var broken = drive.breakPage(file, isUnreadable);
+        broken.ifPresent(at -> note("%s at %d of %s", isUnreadable ? "EIO" : "noise", at, file));
+        if (broken.isPresent() && kind.endsWith(".quorums")) {
+          withoutVote.add(drive);
+        }
       }
     }
   }

@@ -174,6 +174,19 @@ final class ServerOwner {
     }
   }
 
+  /** Follows the advice of {@code status} for a server that does not start by itself. */
+  void recoverUnlessStarted() throws IOException, InterruptedException {
+    Thread.sleep(Duration.ofMinutes(1));
+    try {
+      var _ = server.store();
+    } catch (IOException _) {
+      note("recover index, because the server does not start");
+      server.stop();
+      server.recover("index", "--yes");
+      server.start();
+    }
+  }
+
   /** Has all disks and the index scrubbed, and waits for the end. */
   void scrub() throws InterruptedException {
     note("scrub");

@@ -86,10 +86,13 @@ final class ServerScenario {
     note("%s", server.settings);
     begin();
     for (int round = 0; round < ROUNDS; round++) {
-      int tolerance = owner.awaitOk().drivesThatMayFail();
+      var before = owner.awaitOk();
       startClients();
-      faults.runRound(tolerance);
+      faults.runRound(before.drivesThatMayFail());
       stopClients();
+      if (before.announcesRecoveryAfter(faults.lostVoteCount())) {
+        owner.recoverUnlessStarted();
+      }
       // No object is read yet, because that would repair the bad sectors before the scrub.
       clients.check();
       var _ = owner.awaitOk();
