@@ -82,7 +82,9 @@ final class ReleaseTable {
     var text = new StringBuilder(INTRODUCTION + heading + "\n\n" + summary() + "\n\n");
     text.append("| step | test | commit | duration | result |\n|---|---|---|---|---|\n");
     results.forEach((step, cells) -> text.append(firstCells(step)).append(cells).append('\n'));
-    var next = Files.writeString(PAGE.resolveSibling(PAGE.getFileName() + ".new"), text);
+    // An interrupt may leave this file behind, and a next run refuses files that Git does not know.
+    var next = Files.createDirectories(Path.of("target")).resolve(PAGE.getFileName());
+    Files.writeString(next, text);
     Files.move(next, PAGE, StandardCopyOption.ATOMIC_MOVE);
   }
 }
