@@ -24,7 +24,16 @@ import ninebark.storagenode.file.PrivateFolder;
  */
 public final class AuditFiles implements AutoCloseable {
   private static final Pattern NAME = Pattern.compile("audit-\\d{12}\\.jsonl");
-  private static final int MAX_LINE_BYTES = 64 << 10;
+  private static final int SEARCH_STEP_BYTES = 64 << 10;
+
+  /** The last line has wrong bytes, so no further line can continue the chain of hashes. */
+  static final class DamagedEndException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    DamagedEndException(Path file) {
+      super(file + ": the last line is damaged");
+    }
+  }
 
   private final Path folder;
   private final long keepBytes;
@@ -50,6 +59,7 @@ public final class AuditFiles implements AutoCloseable {
    * part of one.
    *
    * @param keepBytes the size of all files, above which the oldest is deleted
+   * @throws DamagedEndException if the last complete line is not one of an audit log
    */
   static AuditFiles open(Path folder, long keepBytes) throws IOException {
     PinnedFolder.createDirectories(folder);
@@ -139,20 +149,18 @@ public final class AuditFiles implements AutoCloseable {
     var line = new String(read(file, start, end - 1).array(), StandardCharsets.UTF_8);
     return AuditFormat.before(line)
         .map(before -> before.after(line))
-        .orElseThrow(() ->
-            new IOException(
-                path
-                    + ": the last line is damaged; run 'ninebark check audit', then move the"
-                    + " folder away to begin a new log"));
+        .orElseThrow(() -> new DamagedEndException(path));
   }
 
   /** Returns the position after the last line break before a position; 0 if there is none. */
   private static long endOfLastLine(FileChannel file, long before) throws IOException {
-    long from = Math.max(0, before - MAX_LINE_BYTES);
-    var bytes = read(file, from, before);
-    for (int i = bytes.position() - 1; i >= 0; i--) {
-      if (bytes.get(i) == '\n') {
-        return from + i + 1;
+    for (long end = before; end > 0; end -= SEARCH_STEP_BYTES) {
+      long from = Math.max(0, end - SEARCH_STEP_BYTES);
+      var bytes = read(file, from, end);
+      for (int i = bytes.position() - 1; i >= 0; i--) {
+        if (bytes.get(i) == '\n') {
+          return from + i + 1;
+        }
       }
     }
     return 0;

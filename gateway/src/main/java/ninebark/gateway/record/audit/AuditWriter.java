@@ -115,19 +115,23 @@ public final class AuditWriter implements AuditLog, AutoCloseable {
    */
   private static AuditFiles open(Path folder, long keepBytes) throws IOException {
     try {
+      return openConfirmingErrors(folder, keepBytes);
+    } catch (BadSectorException | AuditFiles.DamagedEndException _) {
+      var kept = KeptFolders.keep(folder, KeptFolders.Kind.AUDIT_LOG);
+      LOG.error(
+          "the end of the audit log is damaged: the log is kept in {}, and a new one begins", kept);
+      return AuditFiles.open(folder, keepBytes);
+    }
+  }
+
+  private static AuditFiles openConfirmingErrors(Path folder, long keepBytes) throws IOException {
+    try {
       return AuditFiles.open(folder, keepBytes);
     } catch (IOException failure) {
-      try {
-        return IoError.confirm(
-            failure,
-            () -> BadSectors.probe(folder.getParent()),
-            () -> AuditFiles.open(folder, keepBytes));
-      } catch (BadSectorException unreadable) {
-        var kept = KeptFolders.keep(folder, KeptFolders.Kind.AUDIT_LOG);
-        LOG.error(
-            "the audit log ends in a bad sector: it is kept in {}, and a new one begins", kept);
-        return AuditFiles.open(folder, keepBytes);
-      }
+      return IoError.confirm(
+          failure,
+          () -> BadSectors.probe(folder.getParent()),
+          () -> AuditFiles.open(folder, keepBytes));
     }
   }
 

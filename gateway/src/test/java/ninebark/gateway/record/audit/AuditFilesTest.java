@@ -74,6 +74,15 @@ class AuditFilesTest {
     assertThat(verify().lastLine()).isEqualTo(11);
   }
 
+  /** A power cut can leave zeros in the place of a whole batch of lines. */
+  @Test
+  void the_lines_before_a_long_torn_end_stay() throws Exception {
+    Files.write(AuditFiles.list(folder).getLast(), new byte[200_000], StandardOpenOption.APPEND);
+    write(11, 1);
+    assertThat(verify().firstLine()).isEqualTo(1);
+    assertThat(verify().lastLine()).isEqualTo(11);
+  }
+
   @Test
   void old_files_are_deleted_and_the_rest_stays_a_chain() throws Exception {
     write(11, 600);

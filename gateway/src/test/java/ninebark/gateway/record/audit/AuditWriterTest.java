@@ -5,15 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.storagenode.file.KeptFolders;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AuditWriterTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -46,6 +50,23 @@ class AuditWriterTest {
     assertThat(AuditVerification.verify(folder, Optional.empty()).lastLine())
         .isEqualTo(1 + 1_000 + 1 + 1_000 + 1);
     assertThat(Files.readString(AuditFiles.list(folder).getLast())).contains("\"times\":6000");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {100, 100_000})
+  void a_log_with_a_damaged_last_line_is_kept_and_a_new_one_begins(int length) throws Exception {
+    var audit = folder.resolve("audit");
+    AuditWriter.start(audit, 1 << 20, new SimpleMeterRegistry(), TIMEOUT).close();
+    var file = AuditFiles.list(audit).getLast();
+    var damage = "\0".repeat(length) + "\n";
+    var content = Files.readAllBytes(Files.writeString(file, damage, StandardOpenOption.APPEND));
+
+    AuditWriter.start(audit, 1 << 20, new SimpleMeterRegistry(), TIMEOUT).close();
+
+    assertThat(AuditVerification.verify(audit, Optional.empty()).lastLine()).isEqualTo(2);
+    assertThat(KeptFolders.in(folder))
+        .singleElement()
+        .satisfies(kept -> assertThat(kept.resolve(file.getFileName())).hasBinaryContent(content));
   }
 
   @Test
