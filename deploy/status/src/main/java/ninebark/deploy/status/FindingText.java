@@ -149,13 +149,13 @@ public enum FindingText {
   OTHER_STORE_KEPT(
       Level.WARNING,
       Category.OTHER,
-      "{/mnt/d2/kept-other-store-1a2b3c4d} is a former data folder with another root key or of another store",
+      "{/mnt/d2/kept-other-store-1a2b3c4d} is a former data folder that is damaged, has another root key, or belongs to another store",
       "move that folder off the drive, and keep it for as long as any data may need its key",
       SUBJECT),
   AUDIT_LOG_KEPT(
       Level.OK,
       Category.NONE,
-      "{/mnt/d2/kept-audit-1a2b3c4d} has an earlier audit log, of a former data folder or with a bad sector",
+      "{/mnt/d2/kept-audit-1a2b3c4d} has an earlier audit log, of a former data folder or with a damaged end",
       "no action is needed; archive or delete that folder when you like",
       PUBLIC),
   INDEX_MIRRORS_MISSING(

@@ -9,6 +9,8 @@ import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.revert.KeptReplicas;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.Damage;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.KeptFolders;
 import ninebark.storagenode.file.KeptFolders.Kind;
@@ -63,16 +65,27 @@ record FormerDataFolder(Path former, DataFolder data) {
     return Optional.of(Kind.HISTORY).filter(_ -> hasMore);
   }
 
-  /** Returns true if each file is the beginning of the file with its name in the data folder. */
+  /**
+   * Returns true if each file is the beginning of the file with its name in the data folder. A file
+   * that cannot be read is not, so its folder is kept, and {@code status} names it.
+   */
   private boolean areContinued(List<Path> files) throws IOException {
     for (var file : files) {
-      var present = data.root().resolve(former.relativize(file));
-      long firstDifference = Files.exists(present) ? Files.mismatch(file, present) : 0;
-      if (firstDifference >= 0 && firstDifference < Files.size(file)) {
+      var result =
+          Damage.readIfSound(
+              () -> isContinued(file),
+              damage -> LOG.warn("{}: cannot be compared: {}", file, Failures.describe(damage)));
+      if (!result.orElse(false)) {
         return false;
       }
     }
     return true;
+  }
+
+  private boolean isContinued(Path file) throws IOException {
+    var present = data.root().resolve(former.relativize(file));
+    long firstDifference = Files.exists(present) ? Files.mismatch(file, present) : 0;
+    return firstDifference < 0 || firstDifference >= Files.size(file);
   }
 
   private static List<Path> files(Path folder) throws IOException {
