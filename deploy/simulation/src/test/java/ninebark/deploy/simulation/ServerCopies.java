@@ -38,7 +38,7 @@ record ServerCopies(
     REPLICATION
   }
 
-  private static final String TIER = "COLD";
+  static final String TIER = "COLD";
 
   private String url(String bucket) {
     return remote.url(S3_PORT) + "/" + bucket;

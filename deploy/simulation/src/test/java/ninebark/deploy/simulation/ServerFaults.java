@@ -59,6 +59,8 @@ final class ServerFaults {
   /** The drives that a start cannot count, because this round has damaged their proposals. */
   private final Set<SimulatedDrive> withoutVote = new HashSet<>();
 
+  private boolean hasDamagedContainers;
+
   ServerFaults(
       Random random, SimulatedServer server, Optional<SimulatedServer> remote, ServerOwner owner) {
     this.remote = remote;
@@ -83,6 +85,7 @@ final class ServerFaults {
   void runRound(int tolerance) throws IOException, InterruptedException {
     hasHitDrives = false;
     withoutVote.clear();
+    hasDamagedContainers = false;
     server.exits.clear();
     pause();
     // This comes first, because an upload beside missing drives gets less redundancy.
@@ -111,6 +114,11 @@ final class ServerFaults {
   /** Returns the number of drives that the last round has kept from counting for a start. */
   int lostVoteCount() {
     return withoutVote.size();
+  }
+
+  /** Returns true if the last round has put a bad sector into a container. */
+  boolean hasDamagedContainers() {
+    return hasDamagedContainers;
   }
 
   private void pause() throws InterruptedException {
@@ -175,10 +183,18 @@ final class ServerFaults {
         boolean isUnreadable = random.nextInt(4) > 0;
         var broken = drive.breakPage(file, isUnreadable);
         broken.ifPresent(at -> note("%s at %d of %s", isUnreadable ? "EIO" : "noise", at, file));
-        if (broken.isPresent() && kind.endsWith(".quorums")) {
-          withoutVote.add(drive);
-        }
+        broken.ifPresent(_ -> noteDamage(drive, file.getFileName().toString()));
       }
+    }
+  }
+
+  private void noteDamage(SimulatedDrive drive, String name) {
+    if (name.endsWith(".quorums")) {
+      withoutVote.add(drive);
+    } else if (name.endsWith(".nbc")) {
+      hasDamagedContainers = true;
+    } else if (name.equals("FORMAT") || name.equals("root.key")) {
+      owner.expectDamagedDataFolder();
     }
   }
 

@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.deploy.admin.backup.BackupEndpoints;
 import ninebark.deploy.owner.Status;
 import ninebark.deploy.process.StoreParts;
 import ninebark.deploy.setup.plan.DataFolder;
@@ -57,6 +58,7 @@ final class ServerOwner {
   private final SimulatedServer server;
   private final Clients clients;
   private boolean isQuotaLifted;
+  private boolean isDamagedDataFolderExpected;
 
   ServerOwner(Scheduler scheduler, SimulatedServer server, Clients clients) {
     this.scheduler = scheduler;
@@ -171,7 +173,36 @@ final class ServerOwner {
       setQuota(Quota.NONE);
     } else if (finding.remedy().contains("delete objects")) {
       clients.deleteBulk();
+    } else if (finding.what().matches("the backup had .* at its last check")) {
+      // A check that ran without some drives has reported the objects that it could not read.
+      server.command(BackupEndpoints.CHECK, Map.of());
+    } else if (finding.what().contains("run 'ninebark lifecycle tier check")) {
+      server.command("/tiers/check", Map.of("name", ServerCopies.TIER));
+    } else if (finding.remedy().contains("move that folder off") && isDamagedDataFolderExpected) {
+      note("a folder is removed, because %s", finding.what());
+      Folders.delete(Path.of(finding.what().substring(0, finding.what().indexOf(' '))));
+      server.machine.drives().forEach(SimulatedDrive::forgetUsage);
     }
+  }
+
+  /** Accepts from now on that the server cannot recognize a former data folder as its own. */
+  void expectDamagedDataFolder() {
+    isDamagedDataFolderExpected = true;
+  }
+
+  /**
+   * Waits for the consistency check that follows the last start, and returns the status after its
+   * repairs. A start may have taken a damaged shard for a torn write, which no scrub can find.
+   */
+  Status awaitCheckAfterStart() throws InterruptedException {
+    await(
+        "no consistency check follows the start",
+        () -> {
+          var check = server.json("/scrub").required("check");
+          return Optional.of(check.toString())
+              .filter(_ -> !isAfter(check.at("/finished/began"), server.lastStart()));
+        });
+    return awaitOk();
   }
 
   /** Follows the advice of {@code status} for a server that does not start by itself. */

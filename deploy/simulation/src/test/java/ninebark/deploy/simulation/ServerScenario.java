@@ -99,7 +99,7 @@ final class ServerScenario {
       owner.scrub();
       var status = owner.awaitOk();
       if (scheduler.random().nextBoolean()) {
-        owner.takeAtItsWord(status);
+        owner.takeAtItsWord(faults.hasDamagedContainers() ? owner.awaitCheckAfterStart() : status);
       } else {
         owner.readAll("objects are unreadable although the server is OK");
       }

@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -73,6 +74,7 @@ final class SimulatedServer {
   private Optional<Store> store = Optional.empty();
   private StopSignal signal = new StopSignal(_ -> {});
   private boolean isEnabled;
+  private Instant lastStart = Instant.MIN;
 
   SimulatedServer(Network network, Path folder, ServerSettings settings)
       throws IOException, ConfigException, ReflectiveOperationException {
@@ -91,6 +93,11 @@ final class SimulatedServer {
 
   NinebarkConfig config() {
     return config;
+  }
+
+  /** Returns the time at which the server has last become ready. */
+  Instant lastStart() {
+    return lastStart;
   }
 
   /** Starts the process unless it runs, and does not wait until it is ready. */
@@ -113,6 +120,7 @@ final class SimulatedServer {
                 @Override
                 public void started(ServerProcess process) {
                   store = Optional.of((Store) process);
+                  lastStart = Instant.ofEpochMilli(scheduler.trueMillis());
                 }
 
                 @Override
