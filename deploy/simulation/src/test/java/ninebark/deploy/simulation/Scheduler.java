@@ -379,7 +379,7 @@ public final class Scheduler implements SimulatedEdge.World {
     note(nanos);
     current = task.process;
     task.step.run();
-    if (MONITOR_STATES.contains((int) STATE.getVolatile(task.thread))) {
+    if (waitsForMonitor(task.thread)) {
       blocked.add(task.thread);
     }
     unblock();
@@ -407,9 +407,13 @@ public final class Scheduler implements SimulatedEdge.World {
     }
   }
 
+  private static boolean waitsForMonitor(Thread thread) {
+    return MONITOR_STATES.contains((int) STATE.getVolatile(thread));
+  }
+
   /** Lets the threads continue that have got their monitors. */
   private void unblock() {
-    blocked.removeIf(thread -> !MONITOR_STATES.contains((int) STATE.getVolatile(thread)));
+    blocked.removeIf(thread -> !waitsForMonitor(thread));
     if (blocked.stream().noneMatch(thread -> (boolean) IS_LISTED.getVolatile(thread))) {
       return;
     }
@@ -419,8 +423,11 @@ public final class Scheduler implements SimulatedEdge.World {
         var next = (Thread) NEXT_LISTED.getVolatile(thread);
         NEXT_LISTED.setVolatile(thread, null);
         IS_LISTED.setVolatile(thread, false);
-        blocked.remove(thread);
         UNBLOCK.invokeExact(thread);
+        // A thread that a timeout has woken stays listed, and may be in its next wait by now.
+        if (!waitsForMonitor(thread)) {
+          blocked.remove(thread);
+        }
         thread = next;
       }
     } catch (Throwable changed) {
