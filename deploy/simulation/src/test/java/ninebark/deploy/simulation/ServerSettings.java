@@ -63,14 +63,18 @@ record ServerSettings(
   private static List<String> keys(Random random, int driveCount, boolean isSmall) {
     int snapshotSeconds = any(random, 10, 60, 600);
     var space = ", reserve-bytes: 1 MiB, capacity-bytes: " + (SMALL_DISK_BYTES + (1 << 20));
+    // Orphans can fill a small disk, so a check must erase them before the owner loses patience.
+    var orphanAge = isSmall ? "15 min" : "1 d";
+    var rareChecks = isSmall ? "10 min" : "6 h";
     return List.of(
         "disk: {sleep: %s%s}".formatted(random.nextInt(4) == 0, isSmall ? space : ""),
         "snapshots: {interval: %d s, keep-count: %d}".formatted(snapshotSeconds, any(random, 1, 3)),
-        "garbage-collection: {grace: %d s}".formatted(any(random, snapshotSeconds, 900)),
+        "garbage-collection: {grace: %d s, orphan-age: %s}"
+            .formatted(any(random, snapshotSeconds, 900), orphanAge),
         "repair: {grace: %s, repairs-at-once: %d}"
             .formatted(any(random, "10 s", "1 min", "15 min"), any(random, 1, 4)),
         "scrub: {start-delay: %s, check-interval: %s}"
-            .formatted(any(random, "1 s", "2 min"), any(random, "2 min", "6 h")),
+            .formatted(any(random, "1 s", "2 min"), any(random, "2 min", rareChecks)),
         "lifecycle: {day-length: %s}".formatted(any(random, "1 h", "1 d")),
         "drain-timeout: " + any(random, "1 s", "30 s"),
         "classes: {STANDARD: {compression: %s}}".formatted(any(random, "null", "null", "zstd")),
