@@ -218,12 +218,12 @@ final class SecretFiles {
   private Optional<SharedSecret.Verified> repairAdminKey() throws IOException {
     var file = PinnedFolder.locate(data.root().resolve(LocalServer.FILE));
     var found = PrivateFile.readIfPossible(file);
-    if (found.isPresent()) {
+    if (found.filter(LocalServer::isValid).isPresent()) {
       adminKeyText = found;
-    } else if (adminKeyText.isPresent() && BadSectors.isUnreadable(file)) {
+    } else if (adminKeyText.isPresent() && (found.isPresent() || BadSectors.isUnreadable(file))) {
       // Commands find the server by its open descriptor of this file, so it is not replaced.
       Files.writeString(file, adminKeyText.get());
-      LOG.error("{}: had a bad sector, and has been written again", file);
+      LOG.error("{}: was damaged, and has been written again", file);
     }
     return Optional.empty();
   }

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.deploy.admin.client.LocalServer;
 import ninebark.deploy.admin.cluster.FreePorts;
 import ninebark.deploy.drives.ReplaceDiskIT;
 import ninebark.deploy.fixture.Await;
@@ -85,6 +86,10 @@ class SecretFilesTest {
       var right = credentialsText.get();
       var edited = right.replace("secret-key=", "secret-key=new");
       Folders.writePrivately(credentials, edited);
+      // The server has read this file by now, together with the others.
+      var adminKey = data.resolve(LocalServer.FILE);
+      var adminKeyText = PrivateFile.readIfPossible(adminKey);
+      Files.write(adminKey, new byte[] {-1, 0, '=', '\n'});
       Waiting.await(
           Owner.TIMEOUT,
           () -> {
@@ -95,6 +100,7 @@ class SecretFilesTest {
       Folders.writePrivately(credentials, right.substring(0, right.indexOf("crc32c") - 5));
       Waiting.await(
           Owner.TIMEOUT, () -> PrivateFile.readIfPossible(credentials).equals(credentialsText));
+      assertThat(PrivateFile.readIfPossible(adminKey)).isEqualTo(adminKeyText);
     }
     Folders.delete(data);
     for (var drive : drives) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -113,26 +114,40 @@ public record LocalServer(
 
   /** Reads the file of a server. */
   public static LocalServer read(Path file) throws IOException {
-    var lines = new LinkedHashMap<String, String>();
-    for (var line : Files.readAllLines(file)) {
-      int separator = line.indexOf(SEPARATOR);
-      if (separator > 0) {
-        lines.put(line.substring(0, separator), line.substring(separator + 1));
-      }
-    }
     try {
-      return new LocalServer(
-          Path.of(value(lines, "data")),
-          UUID.fromString(value(lines, "store")),
-          URI.create(value(lines, "admin")),
-          URI.create(value(lines, "endpoint")),
-          new ClientKey(value(lines, "access-key"), value(lines, "secret-key"), Optional.empty()),
-          Path.of(value(lines, "root-key")));
+      return parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
     } catch (IllegalArgumentException damaged) {
       throw new IOException(
           file + ": " + Failures.describe(damaged) + "; restart the server, which writes it again",
           damaged);
     }
+  }
+
+  /** Returns true if a text has all the lines of a server's file. */
+  public static boolean isValid(String text) {
+    try {
+      var _ = parse(text);
+      return true;
+    } catch (IllegalArgumentException _) {
+      return false;
+    }
+  }
+
+  private static LocalServer parse(String text) {
+    var lines = new LinkedHashMap<String, String>();
+    for (var line : text.lines().toList()) {
+      int separator = line.indexOf(SEPARATOR);
+      if (separator > 0) {
+        lines.put(line.substring(0, separator), line.substring(separator + 1));
+      }
+    }
+    return new LocalServer(
+        Path.of(value(lines, "data")),
+        UUID.fromString(value(lines, "store")),
+        URI.create(value(lines, "admin")),
+        URI.create(value(lines, "endpoint")),
+        new ClientKey(value(lines, "access-key"), value(lines, "secret-key"), Optional.empty()),
+        Path.of(value(lines, "root-key")));
   }
 
   private static String value(Map<String, String> lines, String name) {
