@@ -218,6 +218,21 @@ final class ServerOwner {
     }
   }
 
+  /**
+   * Restarts a server that has not repaired its file {@code admin.key}, as the commands advise. It
+   * cannot if it has not read the file yet, or if its drives may sleep.
+   */
+  void restartIfLockedOut() throws InterruptedException {
+    if (server.hasDamagedAdminKey()) {
+      Thread.sleep(Duration.ofMinutes(1));
+    }
+    if (server.hasDamagedAdminKey()) {
+      note("restart, because admin.key is damaged");
+      server.stop();
+      server.start();
+    }
+  }
+
   /** Has all disks and the index scrubbed, and waits for the end. */
   void scrub() throws InterruptedException {
     note("scrub");

@@ -93,6 +93,7 @@ final class ServerScenario {
       if (before.announcesRecoveryAfter(faults.lostVoteCount())) {
         owner.recoverUnlessStarted();
       }
+      owner.restartIfLockedOut();
       // No object is read yet, because that would repair the bad sectors before the scrub.
       clients.check();
       var _ = owner.awaitOk();

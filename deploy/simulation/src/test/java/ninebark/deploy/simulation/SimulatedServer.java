@@ -24,6 +24,7 @@ import ninebark.deploy.process.SimulatedGateway;
 import ninebark.deploy.process.StopSignal;
 import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.credentials.PrivateFile;
 import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.deploy.setup.plan.DataFolderMove;
 import ninebark.gateway.client.ClientKey;
@@ -218,6 +219,15 @@ final class SimulatedServer {
   private AdminClient admin() throws IOException {
     var key = LocalServer.key(store().data().root());
     return new AdminClient(URI.create(url(ADMIN_PORT)), Optional.empty(), () -> key);
+  }
+
+  /** Returns true if the server runs, and commands cannot read its file with their key. */
+  boolean hasDamagedAdminKey() {
+    return store
+        .filter(_ -> machine.host.isUp())
+        .flatMap(ready -> PrivateFile.readIfPossible(ready.data().root().resolve(LocalServer.FILE)))
+        .filter(text -> !LocalServer.isValid(text))
+        .isPresent();
   }
 
   String query(String path) throws IOException, InterruptedException {
