@@ -44,6 +44,9 @@ final class ServerFaults {
   /** The time after which {@code status} must know of a missing drive. */
   private static final Duration DETECTION_TIME = Duration.ofSeconds(15);
 
+  /** A start refuses wrong bytes in these files, as {@code DamageMatrixTest} requires. */
+  private static final Set<String> REFUSED_IF_WRONG = Set.of("FORMAT", "root.key", "credentials");
+
   /** The faults of this scenario. As in swarm testing, each scenario leaves some kinds out. */
   final List<Kind> kinds;
 
@@ -180,7 +183,8 @@ final class ServerFaults {
     chosen.addAll(Collections.nCopies(1 + random.nextInt(8), "containers/#.nbc"));
     for (var kind : chosen) {
       for (var file : some(byKind.getOrDefault(kind, List.of()), 1)) {
-        boolean isUnreadable = random.nextInt(4) > 0;
+        boolean isUnreadable =
+            random.nextInt(4) > 0 || REFUSED_IF_WRONG.contains(file.getFileName().toString());
         var broken = drive.breakPage(file, isUnreadable);
         broken.ifPresent(at -> note("%s at %d of %s", isUnreadable ? "EIO" : "noise", at, file));
         broken.ifPresent(_ -> noteDamage(drive, file.getFileName().toString()));
