@@ -308,8 +308,23 @@ final class AgeingStore implements AutoCloseable {
     }
   }
 
-  /** Exchanges a drive for an empty one, as its owner would. */
+  /**
+   * Exchanges a drive for an empty one, as its owner would. The command ends if the server restarts
+   * itself to heal its index, and the owner then repeats it.
+   */
   void replace(Machine machine, int number) throws Exception {
+    long restartCount = first().selfRestartCount();
+    try {
+      runReplacement(machine, number);
+    } catch (AssertionError failure) {
+      if (first().selfRestartCount() == restartCount) {
+        throw failure;
+      }
+      runReplacement(machine, number);
+    }
+  }
+
+  private void runReplacement(Machine machine, int number) throws Exception {
     var old = machine.drives.get(number);
     var id =
         first()

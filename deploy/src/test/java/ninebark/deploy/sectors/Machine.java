@@ -101,6 +101,11 @@ final class Machine implements AutoCloseable {
     return earlierLogs + process.map(StoreProcess::log).orElse("");
   }
 
+  /** Returns how often the server has restarted itself with another copy of its index. */
+  long selfRestartCount() {
+    return log().lines().filter(line -> line.contains("starting again with")).count();
+  }
+
   /** Runs a command of the owner that must succeed. */
   String command(String... words) {
     var all = new ArrayList<>(List.of(words));
