@@ -115,6 +115,13 @@ final class SecretFiles {
     return report;
   }
 
+  /** Begins to repair the file of the {@link LocalServer}, which has just got this text. */
+  void protectAdminKey(String text) {
+    synchronized (lock) {
+      adminKeyText = Optional.of(text);
+    }
+  }
+
   /** Repairs everything if the disks or the root key have changed, or if the interval is over. */
   void repairIfDue() {
     synchronized (lock) {
@@ -217,10 +224,10 @@ final class SecretFiles {
   /** Without this file, the owner's commands would fail until the next start. It has no shares. */
   private Optional<SharedSecret.Verified> repairAdminKey() throws IOException {
     var file = PinnedFolder.locate(data.root().resolve(LocalServer.FILE));
-    var found = PrivateFile.readIfPossible(file);
-    if (found.filter(LocalServer::isValid).isPresent()) {
-      adminKeyText = found;
-    } else if (adminKeyText.isPresent() && (found.isPresent() || BadSectors.isUnreadable(file))) {
+    if (adminKeyText.isPresent()
+        && PrivateFile.readIfPossible(file)
+            .map(found -> !found.equals(adminKeyText.get()))
+            .orElseGet(() -> BadSectors.isUnreadable(file))) {
       // Commands find the server by its open descriptor of this file, so it is not replaced.
       Files.writeString(file, adminKeyText.get());
       LOG.error("{}: was damaged, and has been written again", file);

@@ -225,7 +225,9 @@ final class StoreAdmin {
             MetricsToken.obtain(inputs.environment(), data.folder.root(), data.rootKeys));
     gateway.minio().completeStart(startedStore());
     resources.add(() -> listener.close(Duration.ZERO));
-    resources.add(localServer().publish(config.data()));
+    var local = localServer();
+    resources.add(local.publish(config.data()));
+    data.secrets().ifPresent(secrets -> secrets.protectAdminKey(local.text(config.data())));
     // Until now, the data folder would have sent a script to the addresses of the previous start.
     readiness.beginServing();
   }

@@ -71,6 +71,9 @@ class SecretFilesTest {
       }
       Files.writeString(key, "0".repeat(64));
       Files.delete(credentials);
+      var adminKey = data.resolve(LocalServer.FILE);
+      var adminKeyText = Files.readString(adminKey);
+      Files.write(adminKey, new byte[] {-1, 0, '=', '\n'});
       Waiting.awaitAsserted(
           Owner.TIMEOUT,
           () -> {
@@ -80,16 +83,14 @@ class SecretFilesTest {
                 .isEqualTo(credentialsText);
             assertThat(PrivateFile.readIfPossible(key)).isEqualTo(keyText);
             assertThat(PrivateFile.readIfPossible(credentials)).isEqualTo(credentialsText);
+            assertThat(PrivateFile.readIfPossible(adminKey)).contains(adminKeyText);
           });
       assertThat(data).isDirectoryContaining("glob:**/root.key.damaged-*");
 
       var right = credentialsText.get();
       var edited = right.replace("secret-key=", "secret-key=new");
       Folders.writePrivately(credentials, edited);
-      // The server has read this file by now, together with the others.
-      var adminKey = data.resolve(LocalServer.FILE);
-      var adminKeyText = PrivateFile.readIfPossible(adminKey);
-      Files.write(adminKey, new byte[] {-1, 0, '=', '\n'});
+      Files.writeString(adminKey, adminKeyText.replace("secret-key=", "secret-key=x"));
       Waiting.await(
           Owner.TIMEOUT,
           () -> {
@@ -100,7 +101,7 @@ class SecretFilesTest {
       Folders.writePrivately(credentials, right.substring(0, right.indexOf("crc32c") - 5));
       Waiting.await(
           Owner.TIMEOUT, () -> PrivateFile.readIfPossible(credentials).equals(credentialsText));
-      assertThat(PrivateFile.readIfPossible(adminKey)).isEqualTo(adminKeyText);
+      assertThat(PrivateFile.readIfPossible(adminKey)).contains(adminKeyText);
     }
     Folders.delete(data);
     for (var drive : drives) {

@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import ninebark.deploy.setup.credentials.RootKey;
 
 /**
  * The faults of a single server. They come in rounds, each of which begins with a server that is
@@ -45,7 +46,7 @@ final class ServerFaults {
   private static final Duration DETECTION_TIME = Duration.ofSeconds(15);
 
   /** A start refuses wrong bytes in these files, as {@code DamageMatrixTest} requires. */
-  private static final Set<String> REFUSED_IF_WRONG = Set.of("FORMAT", "root.key", "credentials");
+  private static final Set<String> REFUSED_IF_WRONG = Set.of("FORMAT", RootKey.FILE, "credentials");
 
   /** The faults of this scenario. As in swarm testing, each scenario leaves some kinds out. */
   final List<Kind> kinds;
@@ -197,7 +198,7 @@ final class ServerFaults {
       withoutVote.add(drive);
     } else if (name.endsWith(".nbc")) {
       hasDamagedContainers = true;
-    } else if (name.equals("FORMAT") || name.equals("root.key")) {
+    } else if (name.equals("FORMAT") || name.equals(RootKey.FILE)) {
       owner.expectDamagedDataFolder();
     }
   }

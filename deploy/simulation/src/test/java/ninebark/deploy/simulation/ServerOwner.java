@@ -220,7 +220,7 @@ final class ServerOwner {
 
   /**
    * Restarts a server that has not repaired its file {@code admin.key}, as the commands advise. It
-   * cannot if it has not read the file yet, or if its drives may sleep.
+   * does not look at that file between scrubs if its drives may sleep.
    */
   void restartIfLockedOut() throws InterruptedException {
     if (server.hasDamagedAdminKey()) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,7 +25,6 @@ import ninebark.deploy.process.SimulatedGateway;
 import ninebark.deploy.process.StopSignal;
 import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.deploy.setup.credentials.PrivateFile;
 import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.deploy.setup.plan.DataFolderMove;
 import ninebark.gateway.client.ClientKey;
@@ -202,9 +202,12 @@ final class SimulatedServer {
   }
 
   Store store() throws IOException {
-    return store
-        .filter(_ -> machine.host.isUp())
+    return running()
         .orElseThrow(() -> new IOException("the server is not ready; it has ended with " + exits));
+  }
+
+  private Optional<Store> running() {
+    return store.filter(_ -> machine.host.isUp());
   }
 
   InetSocketAddress address() {
@@ -223,11 +226,15 @@ final class SimulatedServer {
 
   /** Returns true if the server runs, and commands cannot read its file with their key. */
   boolean hasDamagedAdminKey() {
-    return store
-        .filter(_ -> machine.host.isUp())
-        .flatMap(ready -> PrivateFile.readIfPossible(ready.data().root().resolve(LocalServer.FILE)))
-        .filter(text -> !LocalServer.isValid(text))
-        .isPresent();
+    var file = running().map(ready -> ready.data().root().resolve(LocalServer.FILE));
+    try {
+      if (file.filter(Files::exists).isPresent()) {
+        var _ = LocalServer.read(file.get());
+      }
+      return false;
+    } catch (IOException _) {
+      return true;
+    }
   }
 
   String query(String path) throws IOException, InterruptedException {

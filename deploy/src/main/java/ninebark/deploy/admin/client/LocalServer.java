@@ -74,7 +74,7 @@ public record LocalServer(
    *
    * @param folder its data folder; empty if there is only one server
    * @param environment variables of this process
-   * @throws IOException if there are several
+   * @throws IOException if there are several, or if the file of one is damaged
    */
   public static Optional<LocalServer> find(Optional<Path> folder, Map<String, String> environment)
       throws IOException {
@@ -91,6 +91,13 @@ public record LocalServer(
 
   /** Does the same for a server whose configuration names another data folder than it uses. */
   public FileChannel publish(Path configured) throws IOException {
+    var file = data.resolve(FILE);
+    Folders.writePrivately(file, text(configured));
+    return FileChannel.open(file, StandardOpenOption.READ);
+  }
+
+  /** Returns what {@link #publish(Path)} writes, including the secret key. */
+  public String text(Path configured) {
     var lines = new LinkedHashMap<String, Object>();
     lines.put(CONFIGURED, configured.toAbsolutePath().normalize());
     lines.put("data", data);
@@ -102,9 +109,7 @@ public record LocalServer(
     lines.put("root-key", rootKey);
     var text = new StringBuilder();
     lines.forEach((name, value) -> text.append(name + SEPARATOR + value + "\n"));
-    var file = data.resolve(FILE);
-    Folders.writePrivately(file, text.toString());
-    return FileChannel.open(file, StandardOpenOption.READ);
+    return text.toString();
   }
 
   /** Returns true if the configuration of the server with this file names a data folder. */
@@ -120,16 +125,6 @@ public record LocalServer(
       throw new IOException(
           file + ": " + Failures.describe(damaged) + "; restart the server, which writes it again",
           damaged);
-    }
-  }
-
-  /** Returns true if a text has all the lines of a server's file. */
-  public static boolean isValid(String text) {
-    try {
-      var _ = parse(text);
-      return true;
-    } catch (IllegalArgumentException _) {
-      return false;
     }
   }
 

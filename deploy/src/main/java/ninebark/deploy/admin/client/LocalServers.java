@@ -21,10 +21,12 @@ import ninebark.deploy.setup.plan.DataFolder;
  * leaves nothing behind, and a process cannot pretend to be the server of another user.
  *
  * @param found in the order of their addresses
+ * @param damaged the files of further servers, which cannot be read or understood
  * @param others users whose servers this user may not administer, or must name
  * @param isRoot true if the command runs as root
  */
-record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot) {
+record LocalServers(
+    List<LocalServer> found, List<Path> damaged, List<String> others, boolean isRoot) {
   private static final Path PROCESSES = Path.of("/proc");
   private static final String USER = "unix:uid";
 
@@ -48,7 +50,10 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
   private static LocalServers read(Path folder) throws IOException {
     var file = folder.resolve(LocalServer.FILE);
     return new LocalServers(
-        Files.isReadable(file) ? List.of(LocalServer.read(file)) : List.of(), List.of(), false);
+        Files.isReadable(file) ? List.of(LocalServer.read(file)) : List.of(),
+        List.of(),
+        List.of(),
+        false);
   }
 
   /**
@@ -60,6 +65,7 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
     int user = user(self);
     var network = network(self);
     var found = new ArrayList<LocalServer>();
+    var damaged = new TreeSet<Path>();
     var others = new TreeSet<String>();
     var named = folder.map(one -> one.toAbsolutePath().normalize());
     for (var process : javaProcesses(processes)) {
@@ -78,11 +84,20 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
           }
         } else if (network(process).equals(network)) {
           for (var file : openFiles(process, owner)) {
-            var server = LocalServer.read(file);
-            if (named.isEmpty()
-                || isSame(server.data(), named.get())
-                || LocalServer.isConfiguredWith(file, named.get())) {
-              found.add(server);
+            try {
+              var server = LocalServer.read(file);
+              if (named.isEmpty()
+                  || isSame(server.data(), named.get())
+                  || LocalServer.isConfiguredWith(file, named.get())) {
+                found.add(server);
+              }
+            } catch (IOException _) {
+              var path = Files.readSymbolicLink(file);
+              // A file with a longer name is still being written by a server that starts.
+              if (path.endsWith(LocalServer.FILE)
+                  && named.map(one -> isSame(path, one.resolve(LocalServer.FILE))).orElse(true)) {
+                damaged.add(path);
+              }
             }
           }
         }
@@ -94,7 +109,8 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
       }
     }
     found.sort(Comparator.comparing(server -> server.admin().toString()));
-    return new LocalServers(List.copyOf(found), List.copyOf(others), user == 0);
+    return new LocalServers(
+        List.copyOf(found), List.copyOf(damaged), List.copyOf(others), user == 0);
   }
 
   /**
@@ -196,9 +212,16 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
   /**
    * Returns the server that a command means.
    *
-   * @throws IOException if there are several
+   * @throws IOException if there are several, or if the file of one is damaged
    */
   Optional<LocalServer> only() throws IOException {
+    // To go on with the other servers could send the command to the wrong store.
+    if (!damaged.isEmpty()) {
+      throw new IOException(
+          damaged.getFirst()
+              + ": the file is damaged, so commands cannot reach its server; if the server has not"
+              + " repaired it in a minute, restart the server");
+    }
     if (found.stream().map(LocalServer::store).distinct().count() > 1) {
       throw new IOException(
           "found "

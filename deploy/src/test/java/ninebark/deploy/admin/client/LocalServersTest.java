@@ -88,6 +88,18 @@ class LocalServersTest {
   }
 
   @Test
+  void a_damaged_file_is_named_and_does_not_send_the_command_to_another_store() throws Exception {
+    var file = serve(process("3", "java", "host"), "one", STORE, 9000).toRealPath();
+    serve(process("4", "java", "host"), "other", UUID.randomUUID(), 9010);
+    Files.write(file, new byte[] {-1, 0, '=', '\n'});
+
+    assertThatThrownBy(() -> find().only()).hasMessageContainingAll(file + ": ", "restart");
+    assertThatThrownBy(() -> find("one").only()).hasMessageContainingAll(file + ": ", "restart");
+    assertThat(find("other").only().orElseThrow().endpoint()).hasPort(9010);
+    assertThat(find("other").hint()).isEmpty();
+  }
+
+  @Test
   void a_server_in_a_container_with_a_network_of_its_own_is_left_out() throws Exception {
     serve(process("3", "java", "container"), "data", STORE, 9000);
     assertThat(find().only()).isEmpty();
