@@ -73,9 +73,26 @@ public record GroupHealth(int voterCount, Map<String, Server> servers, Set<Strin
   }
 
   Optional<Impairment> impairment(String voter) {
-    return Stream.of(Impairment.values())
-        .filter(kind -> isMajority(witness -> isBetterOff(witness, voter, kind)))
-        .findFirst();
+    return Stream.of(Impairment.values()).filter(kind -> isImpaired(voter, kind)).findFirst();
+  }
+
+  private boolean isImpaired(String voter, Impairment kind) {
+    Predicate<Server> isBetterOff = witness -> isBetterOff(witness, voter, kind);
+    return current.stream().map(servers::get).anyMatch(isBetterOff)
+        && isMajority(isBetterOff.or(other -> kind == Impairment.LINK && isUnaware(other, voter)));
+  }
+
+  /**
+   * Returns true if a server probes others, but not this voter, because it lacks the entry that
+   * added the voter. It may never get that entry from a leader that it cannot reach, so it sides
+   * with those who have measured.
+   */
+  private boolean isUnaware(Server other, String voter) {
+    var process = servers.getOrDefault(voter, Server.UNREACHED).process;
+    return !other.process.equals(process)
+        && !other.links.isEmpty()
+        && !other.links.containsKey(voter)
+        && !other.links.containsKey(process);
   }
 
   private boolean isBetterOff(Server witness, String voter, Impairment kind) {

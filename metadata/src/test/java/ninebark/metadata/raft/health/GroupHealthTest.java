@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.client.FreeSpaceGuard;
 import ninebark.metadata.raft.health.ProbeDelay.Reading;
@@ -128,7 +129,9 @@ class GroupHealthTest {
     "c started later, new, a new, a, b c, true",
     "c missed a restart, new, a new, a old, b c, true",
     "c runs 0.3.0, new, a new, new, b c, true",
-    "a has just returned, new, a old, a old, a b c, false"
+    "a has just returned, new, a old, a old, a b c, false",
+    "c has missed that a was added, new, a new, '', b c, true",
+    "both have yet to learn that a was added, new, '', '', a b c, false"
   })
   void a_silent_voter_is_impaired_whichever_of_its_processes_the_others_have_reached(
       String name, String process, String ofB, String ofC, String current, boolean isImpaired) {
@@ -140,9 +143,18 @@ class GroupHealthTest {
     assertThat(health.impairment("a").isPresent()).as(name).isEqualTo(isImpaired);
   }
 
+  @Test
+  void a_voter_that_has_just_started_does_not_turn_one_cut_link_into_an_impairment() {
+    var started = new GroupHealth.Server("c", Reading.NONE, Long.MAX_VALUE, Map.of(), false, 0);
+    var servers = Map.of("a", waiting("new", ""), "b", waiting("b", "a new"), "c", started);
+    assertThat(new GroupHealth(3, servers, servers.keySet()).impairment("a")).isEmpty();
+  }
+
   private static GroupHealth.Server waiting(String process, String names) {
     var links = new HashMap<>(Map.of("b", Reading.NONE, "c", Reading.NONE));
-    List.of(names.split(" ", -1)).forEach(name -> links.put(name, new Reading(5000, 5000)));
+    Stream.of(names.split(" ", -1))
+        .filter(name -> !name.isEmpty())
+        .forEach(name -> links.put(name, new Reading(5000, 5000)));
     return new GroupHealth.Server(process, Reading.NONE, Long.MAX_VALUE, links, false, 0);
   }
 
