@@ -30,6 +30,9 @@ record LocalServers(
   private static final Path PROCESSES = Path.of("/proc");
   private static final String USER = "unix:uid";
 
+  /** The option of the store that the launcher runs for a moment, to record a cache of classes. */
+  private static final String TEMPORARY = "-Dninebark.temporary=true";
+
   /** The lowest number of a person's account on Linux. Only root creates accounts of services. */
   private static final int FIRST_PERSON = 1000;
 
@@ -69,6 +72,9 @@ record LocalServers(
     var others = new TreeSet<String>();
     var named = folder.map(one -> one.toAbsolutePath().normalize());
     for (var process : javaProcesses(processes)) {
+      if (named.isEmpty() && commandLine(process).contains(TEMPORARY)) {
+        continue;
+      }
       try {
         int owner = user(process);
         // Root must not send its data to a server that any user has started.
@@ -158,9 +164,13 @@ record LocalServers(
 
   /** Returns true if the command line is that of a server. All users can read it. */
   private static boolean isServer(Path process) {
-    var words = List.of(text(process.resolve("cmdline")).split("\0"));
+    var words = commandLine(process);
     return words.contains("server")
         && words.stream().anyMatch(word -> word.endsWith("ninebark.jar"));
+  }
+
+  private static List<String> commandLine(Path process) {
+    return List.of(text(process.resolve("cmdline")).split("\0"));
   }
 
   private static String text(Path file) {

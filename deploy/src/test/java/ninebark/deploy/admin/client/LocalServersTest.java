@@ -100,6 +100,21 @@ class LocalServersTest {
   }
 
   @Test
+  void the_launchers_temporary_store_is_found_only_by_its_folder() throws Exception {
+    var temporary = process("3", "java", "host");
+    var option = "-Dninebark.temporary=true";
+    assertThat(Path.of("package/ninebark")).content().contains(option);
+    Files.writeString(
+        temporary.resolve("cmdline"), "java\0" + option + "\0-jar\0/opt/ninebark.jar\0server\0");
+    serve(temporary, "temporary", UUID.randomUUID(), 9010);
+    assertThat(find().only()).isEmpty();
+
+    serve(process("4", "java", "host"), "data", STORE, 9000);
+    assertThat(find().only().orElseThrow().endpoint()).hasPort(9000);
+    assertThat(find("temporary").only().orElseThrow().endpoint()).hasPort(9010);
+  }
+
+  @Test
   void a_server_in_a_container_with_a_network_of_its_own_is_left_out() throws Exception {
     serve(process("3", "java", "container"), "data", STORE, 9000);
     assertThat(find().only()).isEmpty();
