@@ -34,6 +34,7 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.rpc.SupportedRpcType;
@@ -122,6 +123,11 @@ class PlainRatisTest {
   /** Lets the replica lead a group in which b responds, and c is offline. */
   private void lead(AgreeingPeer follower, RpcType transport)
       throws IOException, ReflectiveOperationException {
+    startWith(follower, transport);
+    timeOut();
+  }
+
+  private void startWith(AgreeingPeer follower, RpcType transport) throws IOException {
     var properties = new RaftProperties();
     RaftConfigKeys.Rpc.setType(properties, transport);
     GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
@@ -139,7 +145,6 @@ class PlainRatisTest {
                         peer.getId().toString().equals("b") ? follower.address() : "127.0.0.1:1")
                     .build())
             .toList());
-    timeOut();
   }
 
   private void start(RaftProperties properties, List<RaftPeer> voters) throws IOException {
@@ -483,6 +488,30 @@ class PlainRatisTest {
     assertThat(log.getLastCommittedIndex()).isNegative();
     assertThat(log.get(1).getConfigurationEntry().getPeersList()).hasSize(2);
     assertThat(log.get(1).getConfigurationEntry().getOldPeersList()).isEmpty();
+  }
+
+  @Test
+  void a_leader_that_was_elected_during_a_removal_cannot_add_that_voter_again() throws Exception {
+    try (var follower = new AgreeingPeer()) {
+      startWith(follower, SupportedRpcType.GRPC);
+      var all = List.copyOf(replica.getRaftConf().getCurrentPeers());
+      var removal = entry(1, 0, "").toBuilder();
+      for (var peer : all) {
+        removal.getConfigurationEntryBuilder().addOldPeers(peer.getRaftPeerProto());
+        if (!peer.getId().toString().equals("c")) {
+          removal.getConfigurationEntryBuilder().addPeers(peer.getRaftPeerProto());
+        }
+      }
+      append(entries(1, removal.build()));
+      timeOut();
+      await("its first commit", () -> replica.getInfo().isLeaderReady());
+      assertThat(replica.getRaftConf().getAllPeers()).hasSize(2);
+
+      var addition =
+          new SetConfigurationRequest(ClientId.randomId(), server.getId(), group, 1, all);
+      assertThatThrownBy(() -> server.setConfiguration(addition))
+          .hasMessageContaining("Found duplicated element c");
+    }
   }
 
   @Test

@@ -410,9 +410,14 @@ public final class IndexVoters implements AutoCloseable {
               : System.nanoTime() - begun <= retryTime(failure).toNanos();
       if (!isRetried) {
         // If a response is lost, the retried request finds the voters changed.
-        var now = names(leaderInfo(BUSY_TIMEOUT).getGroup().getPeers());
+        var info = leaderInfo(BUSY_TIMEOUT);
+        var now = names(info.getGroup().getPeers());
         if (now.equals(names(target))) {
           return;
+        }
+        if (!isTimedOut && hasStaleFollower(info)) {
+          LOG.info("index voters {}: the leader still serves a former voter, and steps down", now);
+          restartElection();
         }
         throw new IOException(
             "the replicas of the index were not changed, they are %s: %s"
@@ -421,6 +426,17 @@ public final class IndexVoters implements AutoCloseable {
       }
       pause("interrupted while the replicas of the index change");
     }
+  }
+
+  /**
+   * Returns true if a leader sends entries to a replica that is no voter. A leader of Ratis 3.3.0
+   * that was elected during a removal does so until it steps down. An attempt to add that replica
+   * again fails, and so do all further changes of its term.
+   */
+  private static boolean hasStaleFollower(GroupInfoReply leader) {
+    return leader.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+        .map(follower -> RaftPeerId.valueOf(follower.getId().getId()))
+        .anyMatch(id -> leader.getGroup().getPeer(id) == null);
   }
 
   /** Returns the first replica that joins with this change and does not respond. */

@@ -44,6 +44,7 @@ enum Correction {
   LAST_CHUNK("ratis/ResendingAppender", "&& isRunning()", "&& false"),
   CHUNK_ORDER("ratis/IncomingSnapshots", "chunk.getRequestIndex() != nextChunk", "false"),
   REMOVED_LEADER("raft/health/Succession", "return leader;", "return Optional.empty();"),
+  STALE_FOLLOWER("raft/client/IndexVoters", "&& hasStaleFollower(info)", "&& false"),
   FORMER_VOTER(
       "raft/replica/PartitionFolders",
       "ReplicaResync.join(empty, standing);",
