@@ -194,7 +194,7 @@ tiering:
 repair:
   # Time after which an offline disk counts as failed, and its data is repaired on other disks.
   grace: 15 min
-  # If more than this percentage of the disks goes offline at once, repairs that are not urgent wait: it may be the network.
+  # If more than this percentage of the disks goes offline at once, on several nodes, repairs that are not urgent wait: it may be the network.
   network-fault-percent: 10
   # Repairs at the same time, for every twelve drives of the store. More are faster and take more memory.
   repairs-at-once: 4

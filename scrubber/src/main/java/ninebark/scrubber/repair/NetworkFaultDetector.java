@@ -1,12 +1,12 @@
 package ninebark.scrubber.repair;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import ninebark.storagenode.DiskId;
 
 /**
@@ -16,46 +16,38 @@ import ninebark.storagenode.DiskId;
  * <p>Threads: one at a time.
  */
 final class NetworkFaultDetector {
-  private final int eventPercent;
-  private final Duration eventWindow;
   private final Duration grace;
   private final Map<DiskId, Long> since = new HashMap<>();
   private Optional<Long> eventBegan = Optional.empty();
 
   NetworkFaultDetector(RepairConfig config) {
-    eventPercent = config.networkFaultPercent();
-    eventWindow = RepairConfig.NETWORK_FAULT_WINDOW;
     grace = config.grace();
   }
 
   /**
-   * Records the state of the disks.
+   * Records which disks are offline.
    *
-   * @param isOffline for every disk of the map, true if it is offline
    * @param failed disks that are given up, and so are no sign of a network fault
-   * @return the disks that are back
+   * @param mayReturnTogether true for disks that have more likely a common cause than their own
+   *     faults
    */
-  List<DiskId> observe(Map<DiskId, Boolean> isOffline, Set<DiskId> failed, long nowNanos) {
-    List<DiskId> returned = new ArrayList<>();
-    since.keySet().removeIf(disk -> !isOffline.containsKey(disk));
-    isOffline.forEach((disk, offline) -> {
-      if (offline) {
-        since.putIfAbsent(disk, nowNanos);
-      } else if (since.remove(disk) != null) {
-        returned.add(disk);
-      }
-    });
-    var awaited =
-        since.keySet().stream().filter(disk -> !failed.contains(disk)).map(since::get).toList();
-    long recent =
-        awaited.stream().filter(began -> nowNanos - began < eventWindow.toNanos()).count();
-    // A single disk can fail in a cluster of any size.
-    if (recent > 1 && recent * 100 > (long) eventPercent * isOffline.size()) {
-      eventBegan = eventBegan.or(() -> Optional.of(nowNanos));
-    } else if ((long) awaited.size() * 100 <= (long) eventPercent * isOffline.size()) {
+  void observe(
+      Set<DiskId> offline,
+      Set<DiskId> failed,
+      Predicate<Set<DiskId>> mayReturnTogether,
+      long nowNanos) {
+    since.keySet().retainAll(offline);
+    offline.forEach(disk -> since.putIfAbsent(disk, nowNanos));
+    var awaited = new HashSet<>(offline);
+    awaited.removeAll(failed);
+    var recent = new HashSet<>(awaited);
+    recent.removeIf(
+        disk -> nowNanos - since.get(disk) >= RepairConfig.NETWORK_FAULT_WINDOW.toNanos());
+    if (awaited.isEmpty() || !mayReturnTogether.test(awaited)) {
       eventBegan = Optional.empty();
+    } else if (eventBegan.isEmpty() && mayReturnTogether.test(recent)) {
+      eventBegan = Optional.of(nowNanos);
     }
-    return returned;
   }
 
   /**

@@ -7,8 +7,9 @@ import java.time.Duration;
  *
  * @param grace time after which an offline disk counts as failed, and its data is repaired
  *     elsewhere
- * @param networkFaultPercent if more of the disks go offline together, the network is suspected,
- *     and stripes that can still lose several shards are not repaired for {@code grace}
+ * @param networkFaultPercent if more of the disks go offline together, on several nodes, the
+ *     network is suspected, and stripes that can still lose several shards are not repaired for
+ *     {@code grace}
  * @param repairsAtOnce stripes, or batches of a rebuild, that are repaired at the same time for
  *     every twelve drives; fewer if their shards need too much memory
  * @param busySharePercent share of the time for repairs of stripes that lack a single shard, while

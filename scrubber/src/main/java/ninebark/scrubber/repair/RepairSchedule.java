@@ -21,6 +21,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.ShardVerification;
 import ninebark.storagenode.task.DiskTask;
 
@@ -74,6 +75,11 @@ final class RepairSchedule {
     default Set<DiskId> failed() {
       return Set.of();
     }
+
+    /**
+     * Says whether offline disks suggest a network fault: {@link FailedDisks#mayReturnTogether}.
+     */
+    boolean mayReturnTogether(Set<DiskId> offline);
 
     /** Returns true if clients are busy, so that repairs leave them a share of the disks. */
     boolean clientsAreBusy();
@@ -338,9 +344,11 @@ final class RepairSchedule {
     var before = states;
     states = Map.copyOf(cluster.states());
     throttle.setDriveCount(states.size());
-    Map<DiskId, Boolean> isOffline = new HashMap<>();
-    states.forEach((disk, state) -> isOffline.put(disk, state == DiskState.OFFLINE));
-    offlineDisks.observe(isOffline, cluster.failed(), now.nanos());
+    var offline =
+        states.keySet().stream()
+            .filter(disk -> state(disk) == DiskState.OFFLINE)
+            .collect(Collectors.toSet());
+    offlineDisks.observe(offline, cluster.failed(), cluster::mayReturnTogether, now.nanos());
     boolean changed = cluster.epoch() != epoch;
     if (changed) {
       epoch = cluster.epoch();

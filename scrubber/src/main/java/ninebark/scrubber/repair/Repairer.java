@@ -40,6 +40,7 @@ import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.ParallelTasks;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.background.WorkerRounds;
+import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.task.DiskTasks;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -145,6 +146,11 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
         @Override
         public Set<DiskId> failed() {
           return map.get().failed();
+        }
+
+        @Override
+        public boolean mayReturnTogether(Set<DiskId> offline) {
+          return FailedDisks.mayReturnTogether(map.get(), offline, config.networkFaultPercent());
         }
 
         @Override

@@ -66,6 +66,13 @@ class RepairScheduleTest {
       return epoch;
     }
 
+    /** Each disk has a node of its own. */
+    @Override
+    public boolean mayReturnTogether(Set<DiskId> offline) {
+      return offline.size() > 1
+          && offline.size() * 100 > RepairConfig.DEFAULT.networkFaultPercent() * states.size();
+    }
+
     @Override
     public boolean clientsAreBusy() {
       return busy;

@@ -26,6 +26,7 @@ import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.background.ParallelTasks;
 import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.fixture.Soak;
+import ninebark.storagenode.placement.FailedDisks;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -102,6 +103,11 @@ class RepairSimulationTest {
     @Override
     public long epoch() {
       return cluster.map.epoch();
+    }
+
+    @Override
+    public boolean mayReturnTogether(Set<DiskId> offline) {
+      return FailedDisks.mayReturnTogether(cluster.map, offline, config.networkFaultPercent());
     }
 
     @Override

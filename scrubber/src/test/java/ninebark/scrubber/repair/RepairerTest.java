@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,6 +22,9 @@ import ninebark.erasure.ShardSet;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.state.StripeKey;
 import ninebark.scrubber.state.StripeLoss;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
 import ninebark.storagenode.background.Activity;
 import ninebark.storagenode.fixture.Seeds;
 import ninebark.storagenode.fixture.Waiting;
@@ -110,6 +114,33 @@ class RepairerTest {
     losses.forEach(loss -> lostCounts.put(loss.stripe(), loss.unreadable().size()));
     assertThat(begun.stream().map(lostCounts::get).toList())
         .isSortedAccordingTo(Collections.reverseOrder());
+  }
+
+  @Test
+  void offline_disks_of_a_single_node_are_no_network_fault_and_delay_no_repair() throws Exception {
+    var stripe = cluster.write(0, 1000, SCHEME.k(), 64, random).key();
+    var offline =
+        cluster.disks.keySet().stream()
+            .filter(disk -> !cluster.group(stripe.group()).disks().contains(disk))
+            .limit(2)
+            .toList();
+    offline.forEach(disk -> cluster.disks.get(disk).state = DiskState.OFFLINE);
+    var places =
+        cluster.map.disks().stream()
+            .map(place ->
+                offline.contains(place.disk())
+                    ? new DiskLocation(place.disk(), "stopped", "rack", "az-0", 1)
+                    : place)
+            .toList();
+    cluster.map = new ClusterMap(new UUID(1, 2), 2, places, cluster.map.groups());
+    cluster.assignedDisk(stripe.shard(0)).lose(stripe.shard(0));
+
+    try (var repair = repair(1, List.of(StripeLoss.of(stripe.shard(0), NOW)))) {
+      repair.start(Activity.constant());
+
+      awaitAllWhole(repair);
+      assertThat(repair.status().networkEvent()).isFalse();
+    }
   }
 
   @Test
