@@ -497,12 +497,14 @@ public final class IndexVoters implements AutoCloseable {
 
   /**
    * Requires that the replicas that respond now are a majority of both the current and the new
-   * voters.
+   * voters. After a removal, the healthy ones alone must be a majority: the others give no vote
+   * until a leader has repaired them, so the next election could never end.
    */
   private void requireMajority(
       List<RaftPeer> current, List<RaftPeer> target, Optional<String> joiner) throws IOException {
     var responding = new ArrayList<RaftPeerId>();
     joiner.map(RaftPeerId::valueOf).ifPresent(responding::add);
+    var problem = Optional.<String>empty();
     // Most voters respond at once; a busy one is waited for only if it is needed.
     for (var deadline : List.of(Deadline.after(Duration.ZERO), Deadline.after(BUSY_TIMEOUT))) {
       for (var peer : current) {
@@ -510,13 +512,47 @@ public final class IndexVoters implements AutoCloseable {
           responding.add(peer.getId());
         }
       }
-      if (isMajority(responding, current) && isMajority(responding, target)) {
+      problem = findMissingMajority(responding, current, target);
+      if (problem.isEmpty()) {
         return;
       }
     }
-    throw new IOException(
-        "only %s respond, which is no majority of %s; the index would stop accepting changes"
-            .formatted(responding, names(isMajority(responding, current) ? target : current)));
+    throw new IOException(problem.orElseThrow() + "; the index would stop accepting changes");
+  }
+
+  private Optional<String> findMissingMajority(
+      List<RaftPeerId> responding, List<RaftPeer> current, List<RaftPeer> target) {
+    for (var group : List.of(current, target)) {
+      if (!isMajority(responding, group)) {
+        return Optional.of(
+            "only %s respond, which is no majority of %s".formatted(responding, names(group)));
+      }
+    }
+    if (target.containsAll(current)) {
+      return Optional.empty();
+    }
+    var healthy =
+        target.stream()
+            .filter(peer -> responding.contains(peer.getId()))
+            .filter(peer -> !current.contains(peer) || isHealthy(peer.getId().toString()))
+            .map(RaftPeer::getId)
+            .toList();
+    return isMajority(healthy, target)
+        ? Optional.empty()
+        : Optional.of(
+            "only %s are healthy, which is no majority of %s, while the others are offline, damaged or being resynced"
+                .formatted(healthy, names(target)));
+  }
+
+  /** Returns false if a replica is offline, damaged, reverted or being resynced. */
+  public boolean isHealthy(String replica) {
+    try {
+      var _ = client.queryReplica(replica, new Query.ReadReplicaFeatureLevel());
+      return true;
+    } catch (IOException no) {
+      LOG.debug("replica {} of the index is not healthy", replica, no);
+      return false;
+    }
   }
 
   private static boolean isMajority(List<RaftPeerId> some, List<RaftPeer> group) {

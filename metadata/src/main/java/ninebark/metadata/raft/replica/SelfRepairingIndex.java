@@ -369,21 +369,11 @@ public final class SelfRepairingIndex
             .filter(voter -> voter.committedIndex() >= committed - MAX_LAG_ENTRIES)
             .filter(voter -> voter.sinceLastResponse().compareTo(MAX_SILENCE) < 0)
             .map(IndexVoters.Voter::id)
-            .filter(id -> isHealthy(voters, id))
+            .filter(voters::isHealthy)
             .toList();
     if (healthy.size() <= all.size() / 2) {
       throw new IOException(
           "found " + all.size() + " replicas, of which only these are healthy: " + healthy);
-    }
-  }
-
-  private static boolean isHealthy(IndexVoters voters, String replica) {
-    try {
-      var _ = voters.client().queryReplica(replica, new Query.ReadReplicaFeatureLevel());
-      return true;
-    } catch (IOException no) {
-      LOG.debug("replica {} of the index is not healthy", replica, no);
-      return false;
     }
   }
 

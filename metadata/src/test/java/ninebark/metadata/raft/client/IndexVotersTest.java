@@ -32,6 +32,7 @@ import ninebark.metadata.raft.replica.RaftIndexTest;
 import ninebark.metadata.raft.replica.ReplicaMode;
 import ninebark.metadata.raft.replica.ReplicaProcess;
 import ninebark.metadata.raft.replica.TestGroup;
+import ninebark.metadata.raft.revert.ReplicaResync;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Pace;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -113,6 +114,34 @@ public class IndexVotersTest {
 
       assertThat(modes(group.replica(group.leader())))
           .containsExactly("r1 r2 r3", "r1 r2 r3 r4", "r2 r3 r4");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_voter_is_not_removed_if_the_others_would_need_the_vote_of_one_that_resyncs(
+      boolean isPartition) throws Exception {
+    try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
+        var voters = IndexVoters.connect(group.group, TestGroup.PLAINTEXT)) {
+      group.startAll();
+      group.commonHash();
+      group.stop("r3");
+      ReplicaResync.begin(group.folderOf("r3"));
+      group.startJoining("r3");
+      assertThat(ids(voters)).containsExactly("r1", "r2", "r3");
+
+      assertThatThrownBy(
+              () -> {
+                if (isPartition) {
+                  voters.changeTo(voters.lastSeen(), group.group.peers().subList(1, 3));
+                } else {
+                  voters.remove("r1");
+                }
+              })
+          .hasMessageContaining("only [r2] are healthy, which is no majority of [r2, r3]");
+
+      voters.remove("r3");
+      assertThat(ids(voters)).containsExactly("r1", "r2");
     }
   }
 

@@ -77,7 +77,7 @@ public final class TestGroup implements AutoCloseable {
   }
 
   /** Starts a joining replica, which begins its resync if its folder is marked for one. */
-  RaftIndex startJoining(String id) throws IOException {
+  public RaftIndex startJoining(String id) throws IOException {
     var joining = new ReplicaMode.JoiningVoter(group, id, PLAINTEXT);
     return open(id, joining, Features.OF_THIS_BUILD, ReplicaResync.isPending(folderOf(id)));
   }
