@@ -69,10 +69,11 @@ public final class ChosenServer {
     this.servers = LocalServers.find(environment, data);
     this.local = local();
     if (data.isPresent() && local.isEmpty()) {
-      throw new IOException(
+      var missing =
           data.get()
               + ": found no running server with this data folder"
-              + servers.hint().map(hint -> "; " + hint).orElse(""));
+              + servers.hint().map(hint -> "; " + hint).orElse("");
+      throw new IOException(servers.damage().orElse(missing));
     }
   }
 
@@ -100,8 +101,7 @@ public final class ChosenServer {
     if (same.isPresent() && AdminConnection.isOnThisMachine(address.get().getHost())) {
       return same;
     }
-    // The address may be that of a proxy before the only server here.
-    return servers.found().size() == 1 ? Optional.of(servers.found().getFirst()) : Optional.empty();
+    return servers.behindProxy();
   }
 
   /** Returns the address. */
@@ -130,7 +130,7 @@ public final class ChosenServer {
         address.isPresent()
             ? "found no access key for " + address.get().getAuthority()
             : servers.hint().orElse("found no running server on this machine");
-    return problem
+    return servers.damage().orElse(problem)
         + "; for another server, name it with "
         + listener.option
         + ", and set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the keys of an administrator";

@@ -84,19 +84,16 @@ public record LocalServer(
   /**
    * Writes the file. Commands find the server as long as the result is open, also if the data
    * folder cannot be reached any more.
+   *
+   * @param configured the data folder that the configuration names, which the server may not use
    */
-  public FileChannel publish() throws IOException {
-    return publish(data);
-  }
-
-  /** Does the same for a server whose configuration names another data folder than it uses. */
   public FileChannel publish(Path configured) throws IOException {
     var file = data.resolve(FILE);
     Folders.writePrivately(file, text(configured));
     return FileChannel.open(file, StandardOpenOption.READ);
   }
 
-  /** Returns what {@link #publish(Path)} writes, including the secret key. */
+  /** Returns what {@link #publish} writes, including the secret key. */
   public String text(Path configured) {
     var lines = new LinkedHashMap<String, Object>();
     lines.put(CONFIGURED, configured.toAbsolutePath().normalize());

@@ -91,19 +91,9 @@ record LocalServers(
         } else if (network(process).equals(network)) {
           for (var file : openFiles(process, owner)) {
             try {
-              var server = LocalServer.read(file);
-              if (named.isEmpty()
-                  || isSame(server.data(), named.get())
-                  || LocalServer.isConfiguredWith(file, named.get())) {
-                found.add(server);
-              }
+              readIfNamed(file, named).ifPresent(found::add);
             } catch (IOException _) {
-              var path = Files.readSymbolicLink(file);
-              // A file with a longer name is still being written by a server that starts.
-              if (path.endsWith(LocalServer.FILE)
-                  && named.map(one -> isSame(path, one.resolve(LocalServer.FILE))).orElse(true)) {
-                damaged.add(path);
-              }
+              damagedIfNamed(file, named).ifPresent(damaged::add);
             }
           }
         }
@@ -117,6 +107,25 @@ record LocalServers(
     found.sort(Comparator.comparing(server -> server.admin().toString()));
     return new LocalServers(
         List.copyOf(found), List.copyOf(damaged), List.copyOf(others), user == 0);
+  }
+
+  /** Returns the server of an open file, unless an option names another data folder. */
+  private static Optional<LocalServer> readIfNamed(Path file, Optional<Path> named)
+      throws IOException {
+    var server = LocalServer.read(file);
+    boolean isMeant =
+        named.isEmpty()
+            || isSame(server.data(), named.get())
+            || LocalServer.isConfiguredWith(file, named.get());
+    return isMeant ? Optional.of(server) : Optional.empty();
+  }
+
+  /** Returns the path of an unreadable open file, unless an option names another data folder. */
+  private static Optional<Path> damagedIfNamed(Path file, Optional<Path> named) throws IOException {
+    // A file with a longer name is still being written by a server that starts.
+    return Optional.of(Files.readSymbolicLink(file))
+        .filter(path -> path.endsWith(LocalServer.FILE))
+        .filter(path -> named.isEmpty() || isSame(path, named.get().resolve(LocalServer.FILE)));
   }
 
   /**
@@ -227,10 +236,7 @@ record LocalServers(
   Optional<LocalServer> only() throws IOException {
     // To go on with the other servers could send the command to the wrong store.
     if (!damaged.isEmpty()) {
-      throw new IOException(
-          damaged.getFirst()
-              + ": the file is damaged, so commands cannot reach its server; if the server has not"
-              + " repaired it in a minute, restart the server");
+      throw new IOException(damage().orElseThrow());
     }
     if (found.stream().map(LocalServer::store).distinct().count() > 1) {
       throw new IOException(
@@ -244,6 +250,21 @@ record LocalServers(
                   .collect(Collectors.joining()));
     }
     return found.stream().findFirst();
+  }
+
+  /** Returns the server for an address that none listens at, and so may be that of a proxy. */
+  Optional<LocalServer> behindProxy() {
+    return found.stream().findFirst().filter(_ -> found.size() == 1 && damaged.isEmpty());
+  }
+
+  /** Names a damaged file and its remedy; empty if there is none. */
+  Optional<String> damage() {
+    return damaged.stream()
+        .findFirst()
+        .map(file ->
+            file
+                + ": the file is damaged, so commands cannot reach its server; if the server has"
+                + " not repaired it in a minute, restart the server");
   }
 
   /** Returns the way to the servers of other users; empty if there are none. */

@@ -51,7 +51,7 @@ class LocalServersTest {
             URI.create("http://127.0.0.1:" + port),
             new ClientKey("KEY" + port, "secret", Optional.empty()),
             root.resolve("root.key"));
-    server.publish().close();
+    server.publish(root).close();
     return Files.createSymbolicLink(
         process.resolve("fd").resolve("" + port), root.resolve(LocalServer.FILE));
   }
@@ -97,6 +97,8 @@ class LocalServersTest {
     assertThatThrownBy(() -> find("one").only()).hasMessageContainingAll(file + ": ", "restart");
     assertThat(find("other").only().orElseThrow().endpoint()).hasPort(9010);
     assertThat(find("other").hint()).isEmpty();
+    assertThat(find().behindProxy()).isEmpty();
+    assertThat(find("other").behindProxy()).isPresent();
   }
 
   @Test
