@@ -293,6 +293,21 @@ class ShrinkingClusterTest {
 
   @Test
   @Tag("soak")
+  void a_running_machine_leaves_a_cluster_with_a_split_index() throws Exception {
+    growToThree();
+    CommandOutput.printed(0, "index", "split", "before/k20000", data("c"));
+    var name = machines.membership("a").self().name();
+
+    CommandOutput.printed(0, "node", "drain", name, "--yes", "--accept-less-protection", data("c"));
+    new Owner(machines.pages("c")).remove(Map.of("node", name));
+    machines.stop("a");
+
+    Owner.upload(machines.client("c"), "after");
+    Owner.verify(machines.client("b"), "before", "after");
+  }
+
+  @Test
+  @Tag("soak")
   void one_of_three_machines_continues_with_a_split_index_and_the_drives_of_a_second()
       throws Exception {
     growToThree();

@@ -1,6 +1,7 @@
 package ninebark.deploy.membership;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -227,12 +228,35 @@ public record ListChanges(
     return Optional.empty();
   }
 
+  /** Names a partition that needs the vote of a running machine, because other replicas resync. */
+  private Optional<String> obstacleInResyncs(List<PartitionList.Row> partitions, String leaver)
+      throws InterruptedIOException {
+    for (var row : partitions) {
+      if (row.number() != 0 && row.use().voters().responsive().contains(leaver)) {
+        var group = row.partition().orElseThrow().group();
+        try (var replicas = member.identity().replicas().voters(group)) {
+          replicas.requireHealthyMajorityWithout(leaver);
+        } catch (InterruptedIOException stopping) {
+          throw stopping;
+        } catch (IOException needed) {
+          return Optional.of(
+              "partition %d of the index needs %s: %s"
+                  .formatted(row.number(), leaver, Failures.describe(needed)));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
   /** The replica leaves first: its vote may be needed for that, and is refused afterwards. */
   private Optional<String> removeMember(Machine machine) throws IOException {
     try (var replicas = member.identity().replicas().voters()) {
       var voters = VoterUpkeep.voters(replicas);
       var partitions = PartitionList.read(changes.index(), SplitLimits.DEFAULT).partitions();
       var obstacle = obstacleInPartitions(partitions, voters, machine.name());
+      if (obstacle.isEmpty()) {
+        obstacle = obstacleInResyncs(partitions, machine.name());
+      }
       if (obstacle.isPresent()) {
         return obstacle;
       }

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import ninebark.metadata.ClockReadings;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionPlacement;
@@ -497,14 +498,12 @@ public final class IndexVoters implements AutoCloseable {
 
   /**
    * Requires that the replicas that respond now are a majority of both the current and the new
-   * voters. After a removal, the healthy ones alone must be a majority: the others give no vote
-   * until a leader has repaired them, so the next election could never end.
+   * voters, and that the others can do without the vote of one that leaves.
    */
   private void requireMajority(
       List<RaftPeer> current, List<RaftPeer> target, Optional<String> joiner) throws IOException {
     var responding = new ArrayList<RaftPeerId>();
     joiner.map(RaftPeerId::valueOf).ifPresent(responding::add);
-    var problem = Optional.<String>empty();
     // Most voters respond at once; a busy one is waited for only if it is needed.
     for (var deadline : List.of(Deadline.after(Duration.ZERO), Deadline.after(BUSY_TIMEOUT))) {
       for (var peer : current) {
@@ -512,36 +511,46 @@ public final class IndexVoters implements AutoCloseable {
           responding.add(peer.getId());
         }
       }
-      problem = findMissingMajority(responding, current, target);
-      if (problem.isEmpty()) {
+      if (isMajority(responding, current) && isMajority(responding, target)) {
+        // An offline voter has no vote to take away, and its replacement may be the only remedy.
+        if (current.stream()
+            .anyMatch(peer -> !target.contains(peer) && responding.contains(peer.getId()))) {
+          requireHealthyMajority(target, peer -> !current.contains(peer) || isHealthy(peer));
+        }
         return;
       }
     }
-    throw new IOException(problem.orElseThrow() + "; the index would stop accepting changes");
+    throw new IOException(
+        "only %s respond, which is no majority of %s; the index would stop accepting changes"
+            .formatted(responding, names(isMajority(responding, current) ? target : current)));
   }
 
-  private Optional<String> findMissingMajority(
-      List<RaftPeerId> responding, List<RaftPeer> current, List<RaftPeer> target) {
-    for (var group : List.of(current, target)) {
-      if (!isMajority(responding, group)) {
-        return Optional.of(
-            "only %s respond, which is no majority of %s".formatted(responding, names(group)));
-      }
+  /**
+   * Requires that the others can do without a voter that runs, before it is locked out while the
+   * group still counts it.
+   */
+  public void requireHealthyMajorityWithout(String leaver) throws IOException {
+    var id = RaftPeerId.valueOf(leaver);
+    requireHealthyMajority(currentVoters(), peer -> !peer.getId().equals(id) && isHealthy(peer));
+  }
+
+  /**
+   * A replica that resyncs responds, but gives no vote until a leader has brought it up to date. If
+   * the group needed that vote, its next election would never end.
+   */
+  private static void requireHealthyMajority(List<RaftPeer> group, Predicate<RaftPeer> isHealthy)
+      throws IOException {
+    var healthy = group.stream().filter(isHealthy).toList();
+    if (healthy.size() <= group.size() / 2) {
+      throw new IOException(
+          ("of the replicas %s, only %s would be healthy, which is no majority. Wait until the"
+                  + " others run and are resynced")
+              .formatted(names(group), names(healthy)));
     }
-    if (target.containsAll(current)) {
-      return Optional.empty();
-    }
-    var healthy =
-        target.stream()
-            .filter(peer -> responding.contains(peer.getId()))
-            .filter(peer -> !current.contains(peer) || isHealthy(peer.getId().toString()))
-            .map(RaftPeer::getId)
-            .toList();
-    return isMajority(healthy, target)
-        ? Optional.empty()
-        : Optional.of(
-            "only %s are healthy, which is no majority of %s, while the others are offline, damaged or being resynced"
-                .formatted(healthy, names(target)));
+  }
+
+  private boolean isHealthy(RaftPeer peer) {
+    return responds(peer, Deadline.after(Duration.ZERO)) && isHealthy(peer.getId().toString());
   }
 
   /** Returns false if a replica is offline, damaged, reverted or being resynced. */

@@ -138,7 +138,10 @@ public class IndexVotersTest {
                   voters.remove("r1");
                 }
               })
-          .hasMessageContaining("only [r2] are healthy, which is no majority of [r2, r3]");
+          .hasMessageContaining("of the replicas [r2, r3], only [r2] would be healthy");
+      assertThatThrownBy(() -> voters.requireHealthyMajorityWithout("r1"))
+          .hasMessageContaining("of the replicas [r1, r2, r3], only [r2] would be healthy");
+      voters.requireHealthyMajorityWithout("r3");
 
       voters.remove("r3");
       assertThat(ids(voters)).containsExactly("r1", "r2");

@@ -155,6 +155,22 @@ class SelfRepairingIndexTest {
     }
   }
 
+  /** The damaged one still votes, and its resync needs the successor of the dead one. */
+  @Test
+  void a_dead_voter_can_be_removed_while_another_is_damaged(@TempDir Path other) throws Exception {
+    try (var three = new TestGroup(other, 3, IndexLimits.DEFAULT);
+        var voters = IndexVoters.connect(three.group, TestGroup.PLAINTEXT)) {
+      three.startAll();
+      three.commonHash();
+      three.stop("r3");
+      three.replica("r2").markDamaged();
+
+      voters.remove("r3");
+
+      assertThat(voters.list()).extracting(IndexVoters.Voter::id).containsOnly("r1", "r2");
+    }
+  }
+
   @Test
   void a_voter_that_lost_its_folder_is_resynced_when_it_joins() throws Exception {
     try (var group = new TestGroup(folder, 3, SMALL);
