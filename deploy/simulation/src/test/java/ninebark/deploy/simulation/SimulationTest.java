@@ -63,11 +63,13 @@ class SimulationTest {
     // The optimizing compiler pays off after minutes.
     boolean isLong = Long.getLong(LONG_RUN) != null || CLUSTER_COUNT > 1;
     var compiler = isLong ? "-XX:+TieredCompilation" : "-XX:TieredStopAtLevel=1";
+    // Ended clusters take more than 1 GiB after 250 seeds, and a large one needs nearly as much.
+    var heap = isLong ? "-Xmx4g" : "-Xmx2g";
     var sockets = "-Djava.nio.channels.spi.SelectorProvider=" + SimulatedSockets.class.getName();
     return process()
         .run(
             processCount,
-            List.of(compiler, sockets),
+            List.of(compiler, heap, sockets),
             List.of(arguments),
             "Replay a seed with " + REPLAY + "N");
   }
