@@ -515,7 +515,10 @@ public final class IndexVoters implements AutoCloseable {
         // An offline voter has no vote to take away, and its replacement may be the only remedy.
         if (current.stream()
             .anyMatch(peer -> !target.contains(peer) && responding.contains(peer.getId()))) {
-          requireHealthyMajority(target, peer -> !current.contains(peer) || isHealthy(peer));
+          var candidates = responding.stream().map(RaftPeerId::toString).toList();
+          requireHealthyMajority(
+              names(target),
+              id -> joiner.equals(Optional.of(id)) || (candidates.contains(id) && isHealthy(id)));
         }
         return;
       }
@@ -530,27 +533,31 @@ public final class IndexVoters implements AutoCloseable {
    * group still counts it.
    */
   public void requireHealthyMajorityWithout(String leaver) throws IOException {
-    var id = RaftPeerId.valueOf(leaver);
-    requireHealthyMajority(currentVoters(), peer -> !peer.getId().equals(id) && isHealthy(peer));
+    var all = list();
+    var candidates =
+        all.stream()
+            .filter(voter -> voter.sinceLastResponse().compareTo(MAX_SILENCE) < 0)
+            .map(Voter::id)
+            .filter(id -> !id.equals(leaver))
+            .toList();
+    requireHealthyMajority(
+        all.stream().map(Voter::id).sorted().toList(),
+        id -> candidates.contains(id) && isHealthy(id));
   }
 
   /**
    * A replica that resyncs responds, but gives no vote until a leader has brought it up to date. If
    * the group needed that vote, its next election would never end.
    */
-  private static void requireHealthyMajority(List<RaftPeer> group, Predicate<RaftPeer> isHealthy)
+  private static void requireHealthyMajority(List<String> group, Predicate<String> isHealthy)
       throws IOException {
     var healthy = group.stream().filter(isHealthy).toList();
     if (healthy.size() <= group.size() / 2) {
       throw new IOException(
           ("of the replicas %s, only %s would be healthy, which is no majority. Wait until the"
                   + " others run and are resynced")
-              .formatted(names(group), names(healthy)));
+              .formatted(group, healthy));
     }
-  }
-
-  private boolean isHealthy(RaftPeer peer) {
-    return responds(peer, Deadline.after(Duration.ZERO)) && isHealthy(peer.getId().toString());
   }
 
   /** Returns false if a replica is offline, damaged, reverted or being resynced. */

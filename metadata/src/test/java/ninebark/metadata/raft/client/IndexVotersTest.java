@@ -124,6 +124,8 @@ public class IndexVotersTest {
     try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
         var voters = IndexVoters.connect(group.group, TestGroup.PLAINTEXT)) {
       group.startAll();
+      // A replica answers no query before it knows of a commit.
+      GroupTest.bucket(group.replica(group.leader()));
       group.commonHash();
       group.stop("r3");
       ReplicaResync.begin(group.folderOf("r3"));
